@@ -124,8 +124,8 @@ try_query(MskNovaLink *nova, const Query *query, GPtrArray *findings)
     g_autofree char *remedy =
         g_strdup_printf("check %s, and run doctor again", service_names[query->service]);
 
-    msk_doctor_add(findings, MSK_FINDING_WARNING, SUBJECT, remedy,
-                   "one permission is not checked: %s", error->message);
+    msk_found(findings, MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = SUBJECT), remedy,
+              "one permission is not checked: %s", error->message);
     return UNKNOWN;
 }
 
@@ -144,14 +144,16 @@ check_needed(MskNovaLink *nova, GPtrArray *findings)
             g_autofree char *remedy = g_strdup_printf(
                 "allow " ACCOUNT " %s in %s's policy; see " MANUAL, query->rule, service);
 
-            msk_doctor_add(findings, MSK_FINDING_WARNING, SUBJECT, remedy, "%s refuses %s, so %s",
-                           service, query->call, query->consequence);
+            msk_found(findings,
+                      MSK_AS(MSK_FOUND_PERMISSION_MISSING, .object = query->call,
+                             .level = MSK_FINDING_WARNING),
+                      remedy, "%s refuses %s, so %s", service, query->call, query->consequence);
         }
     }
     if (n_allowed == G_N_ELEMENTS(needed)) {
-        msk_doctor_add(findings, MSK_FINDING_OK, SUBJECT, NULL,
-                       "the account may read server groups, and Placement's inventories and "
-                       "allocations");
+        msk_found_ok(findings, SUBJECT,
+                     "the account may read server groups, and Placement's inventories and "
+                     "allocations");
     }
 }
 
@@ -161,46 +163,49 @@ check_excess(MskNovaLink *nova, const MskKeystoneToken *token, GPtrArray *findin
     Outcome outcome = try_query(nova, &not_needed, findings);
 
     if (outcome == ALLOWED) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, SUBJECT,
-                       "write Nova's rule context_is_admin as " MANUAL
-                       " has it, and set [oslo_policy] enforce_new_defaults = true in nova.conf",
-                       "Nova allows %s for another project, which the engine does not need, so the "
-                       "account can probably also delete the instances of all projects",
-                       not_needed.call);
+        msk_found(findings, MSK_AS(MSK_FOUND_PERMISSION_EXCESS),
+                  "write Nova's rule context_is_admin as " MANUAL
+                  " has it, and set [oslo_policy] enforce_new_defaults = true in nova.conf",
+                  "Nova allows %s for another project, which the engine does not need, so the "
+                  "account can probably also delete the instances of all projects",
+                  not_needed.call);
     } else if (outcome == REFUSED) {
-        msk_doctor_add(findings, MSK_FINDING_OK, SUBJECT, NULL,
-                       "Nova refuses the account a call that only administrators need");
+        msk_found_ok(findings, SUBJECT,
+                     "Nova refuses the account a call that only administrators need");
     }
     if (has_role(token, "service")) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, SUBJECT,
-                       "use another account than that of [keystone_authtoken]; see " MANUAL,
-                       "the account has the role service, which the engine does not need, and to "
-                       "which Placement's default policy allows every change");
+        msk_found(findings, MSK_AS(MSK_FOUND_PERMISSION_EXCESS),
+                  "use another account than that of [keystone_authtoken]; see " MANUAL,
+                  "the account has the role service, which the engine does not need, and to "
+                  "which Placement's default policy allows every change");
     }
 }
 
 void
-msk_doctor_account(MskNovaLink *nova, const MskKeystoneToken *token, GPtrArray *findings)
+msk_check_account(MskNovaLink *nova, const MskKeystoneToken *token, GPtrArray *findings)
 {
     if (has_role(token, "admin")) {
-        msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, SUBJECT, NULL,
-                       NOT_TRIED "The account has the role admin, to which Nova's default policy "
-                                 "allows them");
+        msk_found_skipped(findings, SUBJECT,
+                          NOT_TRIED
+                          "The account has the role admin, to which Nova's default policy "
+                          "allows them");
         return;
     }
     if (has_role(token, ROLE)) {
-        msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, SUBJECT, NULL,
-                       NOT_TRIED "The account has the role " ROLE ", to which the rules of " MANUAL
-                                 " allow them");
+        msk_found_skipped(findings, SUBJECT,
+                          NOT_TRIED "The account has the role " ROLE
+                                    ", to which the rules of " MANUAL " allow them");
     } else {
         g_autofree char *roles = g_strjoinv(", ", token->roles);
 
-        msk_doctor_add(findings, MSK_FINDING_WARNING, SUBJECT,
-                       "give " ACCOUNT
-                       " the role admin, or check that Nova's policy allows it " UNTRIABLE_RULES,
-                       NOT_TRIED "The account lacks the role admin (it has: %s), so Nova's default "
-                                 "policy refuses them, and no instance is restarted or evacuated",
-                       *roles != '\0' ? roles : "none");
+        msk_found(
+            findings,
+            MSK_AS(MSK_FOUND_PERMISSION_MISSING, .object = "role", .level = MSK_FINDING_WARNING),
+            "give " ACCOUNT
+            " the role admin, or check that Nova's policy allows it " UNTRIABLE_RULES,
+            NOT_TRIED "The account lacks the role admin (it has: %s), so Nova's default "
+                      "policy refuses them, and no instance is restarted or evacuated",
+            *roles != '\0' ? roles : "none");
     }
     check_needed(nova, findings);
     check_excess(nova, token, findings);

@@ -9,5 +9,5 @@
 
 #include "openstack/nova_link.h"
 
-/** msk_doctor_account: @token: that of @nova. @findings: MskFinding. Blocks. */
-void msk_doctor_account(MskNovaLink *nova, const MskKeystoneToken *token, GPtrArray *findings);
+/** msk_check_account: @token: that of @nova. @findings: MskFinding. Blocks. */
+void msk_check_account(MskNovaLink *nova, const MskKeystoneToken *token, GPtrArray *findings);

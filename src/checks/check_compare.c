@@ -6,6 +6,7 @@
 #include "checks/checks.h"
 
 #include "base/host_name.h"
+#include "compute/nova_client.h"
 #include "engine/nova/compute_service.h"
 
 #include <string.h>
@@ -39,7 +40,7 @@ shell_word(const char *word)
 
 /* Returns: (transfer container) Nova's names of its compute hosts. */
 static GPtrArray *
-list_service_hosts(const MskDoctor *self)
+list_service_hosts(const MskCheckRun *self)
 {
     GPtrArray *names = g_ptr_array_new();
 
@@ -49,141 +50,89 @@ list_service_hosts(const MskDoctor *self)
     return names;
 }
 
-/* Nova knows a host only by its exact spelling, so the segment has to use that. */
+/* Nova knows a host only by its exact spelling, so the segment has to use that.
+ * @alike: (nullable) what Nova calls the host. */
 static void
-compare_names(const MskDoctor *self, GHashTable *services, GPtrArray *findings)
+tell_unknown(const MskHost *host, const char *alike, GPtrArray *findings)
 {
-    g_autoptr(GPtrArray) in_segments = msk_host_list_names(self->facts.hosts);
-    g_autoptr(GPtrArray) in_nova = list_service_hosts(self);
-    g_auto(MskNames) down = {0};
-    g_auto(MskNames) forced = {0};
-    g_auto(MskNames) drained = {0};
-    unsigned n_good = 0;
+    const MskAbout *about = MSK_AS(MSK_FOUND_HOST_NAME_UNKNOWN, .host = host);
 
-    for (unsigned i = 0; i < self->facts.hosts->len; i++) {
-        const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
-        const MskComputeService *service = g_hash_table_lookup(services, host->name);
-        const char *alike =
-            service == NULL ? msk_host_name_translate(host->name, in_segments, in_nova) : NULL;
-
-        if (alike != NULL) {
-            g_autofree char *name = shell_word(alike);
-            g_autofree char *remedy =
-                g_strdup_printf("openstack segment host update --name %s %s %s", name,
-                                host->failover_segment_id, host->uuid);
-
-            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "names", remedy,
-                           "host %s is called %s by Nova, so it cannot be recovered", host->name,
-                           alike);
-        } else if (service == NULL) {
-            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "names",
-                           "correct its name, or delete it from its segment",
-                           "Nova has no nova-compute on a host %s", host->name);
-        } else if (service->forced_down && !host->on_maintenance) {
-            msk_names_add_name(&forced, host->name);
-        } else if (!service->up && !host->on_maintenance) {
-            msk_names_add_name(&down, host->name);
-        } else if (msk_nova_is_drained(service) && !host->on_maintenance) {
-            msk_names_add_name(&drained, host->name);
-        } else {
-            n_good++;
-        }
-    }
-    if (drained.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "hosts",
-                       "unless the drain is still under way, run: masakari-manage host return HOST",
-                       "a drain has disabled nova-compute, so Nova places no instance on %s",
-                       msk_names_text(&drained));
-    }
-    if (down.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "hosts",
-                       "see whether the host runs, and start its nova-compute",
-                       "nova-compute is down on %s", msk_names_text(&down));
-    }
-    if (forced.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "hosts",
-                       "once the host runs, run: masakari-manage host return HOST",
-                       "nova-compute is still forced down, so Nova places no instance on %s",
-                       msk_names_text(&forced));
-    }
-    if (n_good > 0) {
-        msk_doctor_add(findings, MSK_FINDING_OK, "names", NULL,
-                       "%u of %u hosts are in Nova under the same name",
-                       n_good + down.n + forced.n + drained.n, self->facts.hosts->len);
-    }
-}
-
-/* ---- segments ---------------------------------------------------------------------------- */
-
-/* The engine, too, sets on_maintenance. Returns: (transfer container) the uuids of those hosts. */
-static GHashTable *
-check_failed_hosts(const GPtrArray *troubled, GPtrArray *findings)
-{
-    GHashTable *uuids = g_hash_table_new(g_str_hash, g_str_equal);
-    g_auto(MskNames) failed = {0};
-
-    for (unsigned i = 0; troubled != NULL && i < troubled->len; i++) {
-        const MskHostRecord *record = g_ptr_array_index(troubled, i);
-
-        if (record->host->on_maintenance && !record->wish.maintenance) {
-            g_autofree char *name = msk_quoted(record->host->name);
-
-            msk_names_add(&failed, "%s (%s)", name, msk_host_state_name(record->state));
-            g_hash_table_add(uuids, record->host->uuid);
-        }
-    }
-    if (failed.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "segments",
-                       "'masakari-status hosts' shows what each of them needs",
-                       "out of service after a failure: %s", msk_names_text(&failed));
-    }
-    return uuids;
-}
-
-static void
-look_at_segments(const MskDoctor *self, GPtrArray *findings)
-{
-    g_auto(MskNames) disabled = {0};
-    g_auto(MskNames) on_maintenance = {0};
-    g_autoptr(GHashTable) failed = check_failed_hosts(self->facts.troubled, findings);
-
-    if (self->facts.hosts->len == 0) {
-        msk_doctor_add(
-            findings, MSK_FINDING_PROBLEM, "segments",
-            "add the compute hosts: masakari-manage segment add, then masakari-manage host add",
-            "no host is in any segment, so no failure is taken");
+    if (alike == NULL) {
+        msk_found(findings, about, "correct its name, or delete it from its segment",
+                  "Nova has no nova-compute on a host %s", host->name);
         return;
     }
-    for (unsigned i = 0; i < self->facts.segments->len; i++) {
-        const MskSegment *segment = g_ptr_array_index(self->facts.segments, i);
+    g_autofree char *name = shell_word(alike);
+    g_autofree char *remedy = g_strdup_printf("openstack segment host update --name %s %s %s", name,
+                                              host->failover_segment_id, host->uuid);
 
-        if (!segment->enabled) {
-            msk_names_add_name(&disabled, segment->name);
-        }
-    }
-    for (unsigned i = 0; i < self->facts.hosts->len; i++) {
-        const MskHost *host = g_ptr_array_index(self->facts.hosts, i);
+    msk_found(findings, about, remedy, "host %s is called %s by Nova, so it cannot be recovered",
+              host->name, alike);
+}
 
-        if (host->on_maintenance && !g_hash_table_contains(failed, host->uuid)) {
-            msk_names_add_name(&on_maintenance, host->name);
+/* When RabbitMQ or the conductors fail, Nova shows all hosts as down. */
+static bool
+are_most_down(const GPtrArray *services)
+{
+    unsigned n_down = 0;
+
+    for (unsigned i = 0; i < services->len; i++) {
+        const MskComputeService *service = g_ptr_array_index(services, i);
+
+        n_down += !service->up && !service->forced_down && service->enabled ? 1 : 0;
+    }
+    return msk_is_common_outage(n_down, services->len);
+}
+
+static void
+tell_service(const MskCheck *self, const MskHost *host, const MskComputeService *service,
+             bool is_outage)
+{
+    const MskFacts *facts = &self->run->facts;
+    const MskHostWatch *watched = msk_watch_find(facts->watch, host->uuid);
+
+    if (host->on_maintenance || msk_facts_host_is_out(facts, host) ||
+        msk_host_is_rebooting(watched)) {
+        return;
+    }
+    if (service->forced_down) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_COMPUTE_DISABLED, .host = host),
+                  "once the host runs, run: masakari-manage host return " MSK_HOST,
+                  "nova-compute is still forced down, so Nova places no instance on " MSK_HOST);
+    } else if (!service->up && !is_outage && watched != NULL && watched->is_heard) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_COMPUTE_DOWN, .host = host),
+                  "start nova-compute there, and check its connection to RabbitMQ",
+                  "nova-compute is down on " MSK_HOST ", although the monitors there check in");
+    } else if (!service->up && !is_outage) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_HOST_SILENT, .host = host), MSK_SILENT_REMEDY,
+                  "nova-compute is down on " MSK_HOST ", no monitor checks in from there, and "
+                  "nothing recovers the instances, which may be down");
+    } else if (service->up && msk_nova_is_drained(service)) {
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_COMPUTE_DISABLED, .host = host, .wait = MSK_NEVER_STORED),
+                  "unless the drain is still under way, run: masakari-manage host return " MSK_HOST,
+                  "a drain has disabled nova-compute, so Nova places no instance on " MSK_HOST);
+    }
+}
+
+/* @unclaimed: the services that no host of a segment means. */
+static void
+tell_outside(const GPtrArray *services, GHashTable *unclaimed, GPtrArray *findings)
+{
+    for (unsigned i = 0; i < services->len; i++) {
+        const MskComputeService *service = g_ptr_array_index(services, i);
+
+        if (g_hash_table_remove(unclaimed, service->host) && service->enabled) {
+            msk_found(findings, MSK_AS(MSK_FOUND_HOST_IN_NO_SEGMENT, .host_name = service->host),
+                      MSK_ADD_HOST_REMEDY,
+                      "no segment has " MSK_HOST ", so no instance there is recovered");
         }
-    }
-    if (disabled.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "segments", self->site->segment_remedy,
-                       "recovery is turned off for %s", msk_names_text(&disabled));
-    }
-    if (on_maintenance.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "segments",
-                       "after a drain or a failure, run: masakari-manage host return HOST; after "
-                       "other planned work, run: masakari-manage host maintenance HOST off",
-                       "on maintenance, so their failures are not taken: %s",
-                       msk_names_text(&on_maintenance));
     }
 }
 
 /* See engine/nova/heartbeats.h. */
 static void
-check_witnesses(const MskDoctor *self, GPtrArray *findings)
+check_witnesses(const MskCheckRun *self, GPtrArray *findings)
 {
     g_autoptr(GHashTable) sizes = g_hash_table_new(g_str_hash, g_str_equal);
     g_auto(MskNames) alone = {0};
@@ -202,36 +151,132 @@ check_witnesses(const MskDoctor *self, GPtrArray *findings)
         }
     }
     if (alone.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "cells",
-                       "give them a fence device, or add other hosts of their cell to the segment",
-                       "Nova may have several cells, so heartbeats cannot show the death of hosts "
-                       "that are alone in their segment: %s",
-                       msk_names_text(&alone));
+        msk_found(findings, MSK_AS(MSK_FOUND_LONE_IN_SEGMENT),
+                  "give them a fence device, or add other hosts of their cell to the segment",
+                  "Nova may have several cells, so heartbeats cannot show the death of hosts "
+                  "that are alone in their segment: %s",
+                  msk_names_text(&alone));
     } else {
-        msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, "cells", NULL,
-                       "Nova may have several, so heartbeats are compared within each segment; "
-                       "that a segment lies within one cell cannot be checked");
+        msk_found_skipped(findings, "cells",
+                          "Nova may have several, so heartbeats are compared within each segment; "
+                          "that a segment lies within one cell cannot be checked");
     }
 }
 
 void
-msk_doctor_compare(const MskDoctor *self, GPtrArray *findings)
+msk_check_names(MskCheck *self)
 {
-    const MskDoctorFacts *facts = &self->facts;
+    const MskFacts *facts = &self->run->facts;
 
-    if (facts->hosts == NULL) {
-        return; /* the database was told of */
+    if (!msk_check_has(self, facts->hosts) || !msk_check_has(self, facts->services)) {
+        return;
     }
-    look_at_segments(self, findings);
-    if (facts->services != NULL) {
-        g_autoptr(GHashTable) services = index_services(facts->services);
+    g_autoptr(GHashTable) unclaimed = index_services(facts->services);
+    g_autoptr(GPtrArray) in_segments = msk_host_list_names(facts->hosts);
+    g_autoptr(GPtrArray) in_nova = list_service_hosts(self->run);
+    bool is_outage = are_most_down(facts->services);
+    unsigned n_good = 0;
 
-        compare_names(self, services, findings);
+    for (unsigned i = 0; i < facts->hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(facts->hosts, i);
+        const MskComputeService *service = g_hash_table_lookup(unclaimed, host->name);
+        const char *name = service != NULL
+                               ? host->name
+                               : msk_host_name_translate(host->name, in_segments, in_nova);
+
+        if (service != NULL) {
+            tell_service(self, host, service, is_outage);
+            n_good++;
+        } else {
+            tell_unknown(host, name, self->findings);
+        }
+        if (name != NULL) {
+            (void) g_hash_table_remove(unclaimed, name); /* if it is still there */
+        }
+    }
+    if (is_outage) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_NOVA_SERVICE_DOWN, .object = MSK_NOVA_COMPUTE),
+                  "check RabbitMQ, nova-conductor, and the network and power of the hosts",
+                  "Nova shows nova-compute as down on most hosts, so evacuations wait");
+    }
+    if (facts->hosts->len > 0) {
+        tell_outside(facts->services, unclaimed, self->findings);
+    }
+    if (n_good > 0) {
+        msk_found_ok(self->findings, "names", "%u of %u hosts are in Nova under the same name",
+                     n_good, facts->hosts->len);
     }
     if (facts->may_have_cells) {
-        check_witnesses(self, findings);
+        check_witnesses(self->run, self->findings);
     }
-    if (facts->survey != NULL) {
-        msk_doctor_compare_forecast(self, findings);
+}
+
+/* ---- segments ---------------------------------------------------------------------------- */
+
+static void
+tell_segment(const MskCheck *self, const MskSegment *segment)
+{
+    MskEngineSettings *engine = self->run->engine;
+    g_autofree char *name = msk_quoted(segment->name);
+    const char *disarmed =
+        engine != NULL ? msk_engine_settings_host(engine, segment->uuid, g_get_real_time()).disarmed
+                       : NULL;
+
+    if (!segment->enabled) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_SEGMENT_DISABLED, .segment = segment->name),
+                  self->run->site->segment_remedy, "recovery is turned off for %s", name);
+    }
+    if (g_strcmp0(disarmed, "disarmed_segments") == 0) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_DISARMED, .segment = segment->name),
+                  "remove that entry when you are done, and reload masakari-engine",
+                  "recovery of the hosts of segment %s is turned off by [host_failure] %s", name,
+                  disarmed);
+    }
+}
+
+/* The engine, too, sets on_maintenance. */
+static void
+tell_out_of_service(const MskCheck *self, const MskHost *host)
+{
+    GHashTable *troubled = self->run->facts.troubled;
+    const MskHostRecord *record =
+        troubled != NULL ? g_hash_table_lookup(troubled, host->uuid) : NULL;
+
+    if (record != NULL && !record->wish.maintenance) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_HOST_DOWN, .host = host),
+                  "run 'masakari-status hosts', which shows what each host needs",
+                  "out of service after a failure: " MSK_HOST " (%s)",
+                  msk_host_state_name(record->state));
+    } else {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_HOST_ON_MAINTENANCE, .host = host),
+                  MSK_END_MAINTENANCE_REMEDY,
+                  "on maintenance, so their failures are not taken: " MSK_HOST);
+    }
+}
+
+void
+msk_check_segments(MskCheck *self)
+{
+    const MskFacts *facts = &self->run->facts;
+
+    if (!msk_check_has(self, facts->hosts)) {
+        return;
+    }
+    if (facts->hosts->len == 0) {
+        msk_found(
+            self->findings, MSK_AS(MSK_FOUND_NO_HOSTS),
+            "add the compute hosts: masakari-manage segment add, then masakari-manage host add",
+            "no host is in any segment, so no failure is taken");
+        return;
+    }
+    for (unsigned i = 0; i < facts->segments->len; i++) {
+        tell_segment(self, g_ptr_array_index(facts->segments, i));
+    }
+    for (unsigned i = 0; i < facts->hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(facts->hosts, i);
+
+        if (host->on_maintenance) {
+            tell_out_of_service(self, host);
+        }
     }
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* The doctor's checks of the cluster and of fencing: quorum, Pacemaker's devices, the watchdog,
- * and the engine's own devices. */
+/* The checks of the cluster and of fencing: quorum, Pacemaker's devices, the watchdog,
+ * and whether each host has a device at all. */
 
 #include "base/error.h"
 #include "base/host_name.h"
@@ -11,35 +11,34 @@
 #include "cluster/pacemaker_command.h"
 #include "cluster/watchdog_setup.h"
 #include "fence/fence_agent.h"
-#include "fence/fence_file.h"
+#include "fence/fence_survey.h"
 #include "checks/checks.h"
 
-#define FENCE_SPARE_S 2u /* an agent is stopped so long before the check's time is over */
-#define ASK_CLUSTER   "run masakari-status doctor --only cluster as root on a member of the cluster"
+#define ASK_CLUSTER "run masakari-status doctor --only cluster as root on a member of the cluster"
 
 /* ---- the cluster ------------------------------------------------------------------------- */
 
 static void
-check_quorum(MskDoctorCheck *self, const MskClusterState *cluster)
+check_quorum(MskCheck *self, const MskClusterState *cluster)
 {
     if (cluster->is_quorate) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "quorum", NULL,
-                       "this part of the cluster has it (hosts: %u)", cluster->hosts->len);
+        msk_found_ok(self->findings, "quorum", "this part of the cluster has it (hosts: %u)",
+                     cluster->hosts->len);
     } else if (msk_cmapctl_is_set(MSK_COROSYNC_WAITS_KEY)) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "quorum",
-                       "start the missing hosts; if one stays dead, power it off and "
-                       "run: " MSK_COROSYNC_END_WAITING,
-                       "Corosync grants none until all hosts have joined (wait_for_all), so no "
-                       "host is fenced or reported");
+        msk_found(self->findings, MSK_AS(MSK_FOUND_NO_QUORUM),
+                  "start the missing hosts; if one stays dead, power it off and "
+                  "run: " MSK_COROSYNC_END_WAITING,
+                  "Corosync grants none until all hosts have joined (wait_for_all), so no "
+                  "host is fenced or reported");
     } else {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "quorum",
-                       "start the other hosts of the cluster, or repair their network",
-                       "this part of the cluster has none, so it fences and reports no host");
+        msk_found(self->findings, MSK_AS(MSK_FOUND_NO_QUORUM),
+                  "start the other hosts of the cluster, or repair their network",
+                  "this part of the cluster has none, so it fences and reports no host");
     }
 }
 
 static void
-check_unseen_hosts(MskDoctorCheck *self, const MskClusterState *cluster)
+check_unseen_hosts(MskCheck *self, const MskClusterState *cluster)
 {
     g_auto(MskNames) unseen = {0};
 
@@ -51,37 +50,38 @@ check_unseen_hosts(MskDoctorCheck *self, const MskClusterState *cluster)
         }
     }
     if (unseen.n > 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "startup",
-                       "start them; to recover a dead one now, power it off and run: "
-                       "masakari-manage host confirm-off HOST",
-                       "these hosts have not joined since the cluster started, and are not "
-                       "recovered before [host] startup_grace has expired: %s",
-                       msk_names_text(&unseen));
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CLUSTER_STARTUP),
+                  "start them; to recover a dead one now, power it off and run: "
+                  "masakari-manage host confirm-off HOST",
+                  "these hosts have not joined since the cluster started, and are not "
+                  "recovered before [host] startup_grace has expired: %s",
+                  msk_names_text(&unseen));
     }
 }
 
 void
-msk_doctor_cluster(MskDoctorCheck *self)
+msk_check_cluster(MskCheck *self)
 {
     g_autoptr(GError) error = NULL;
     MskClusterState *cluster = msk_crm_mon_run(false, &error);
 
-    if (cluster == NULL && self->doctor->only_cluster) {
-        msk_doctor_add(
-            self->findings, MSK_FINDING_PROBLEM, "quorum",
+    if (cluster == NULL && self->run->mode == MSK_ON_CLUSTER) {
+        msk_found(
+            self->findings,
+            MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = "quorum", .level = MSK_FINDING_PROBLEM),
             "run this as root on a member of the cluster, and see that Pacemaker runs there", "%s",
             error->message);
         return;
     }
     if (cluster == NULL && error->code == MSK_ERROR_UNAVAILABLE) {
-        msk_doctor_add(self->findings, MSK_FINDING_NOT_CHECKED, "quorum", NULL,
-                       "not checked: no Pacemaker answers on this machine; " ASK_CLUSTER);
+        msk_found_skipped(self->findings, "quorum",
+                          "not checked: no Pacemaker answers on this machine; " ASK_CLUSTER);
         return;
     }
     if (cluster == NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "quorum",
-                       "run this as a user that may ask Pacemaker: root, or one of group haclient",
-                       "%s", error->message);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = "quorum"),
+                  "run this as a user that may ask Pacemaker: root, or one of group haclient", "%s",
+                  error->message);
         return;
     }
     self->facts.cluster = cluster;
@@ -91,74 +91,73 @@ msk_doctor_cluster(MskDoctorCheck *self)
 
 /* What the cluster would do if all its hosts lost their power. */
 static void
-check_cold_start(MskDoctorCheck *self, const MskCib *cib)
+check_cold_start(MskCheck *self, const MskCib *cib)
 {
     if (msk_cib_fences_at_startup(cib)) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "startup",
-                       "crm_attribute --name startup-fencing --update false, unless Pacemaker runs "
-                       "other resources than fence devices and remote nodes",
-                       "startup-fencing is on: hosts that are still booting are fenced as soon as "
-                       "the others have quorum");
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CLUSTER_STARTUP),
+                  "crm_attribute --name startup-fencing --update false, unless Pacemaker runs "
+                  "other resources than fence devices and remote nodes",
+                  "startup-fencing is on: hosts that are still booting are fenced as soon as "
+                  "the others have quorum");
     }
     /* Two hosts have no majority, and must wait for each other. */
     if (msk_cmapctl_is_set("quorum.wait_for_all") &&
         !msk_cmapctl_is_set("runtime.votequorum.two_node")) {
-        msk_doctor_add(
-            self->findings, MSK_FINDING_WARNING, "startup",
-            "remove it from Corosync's configuration on all members",
-            "wait_for_all is set: if one host stays dead, the cluster gets no quorum and "
-            "recovers nothing");
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CLUSTER_STARTUP),
+                  "remove it from Corosync's configuration on all members",
+                  "wait_for_all is set: if one host stays dead, the cluster gets no quorum and "
+                  "recovers nothing");
     }
 }
 
 /* Returns: (transfer full) (nullable) NULL after a finding. */
 static MskCib *
-read_cib(MskDoctorCheck *self)
+read_cib(MskCheck *self)
 {
     g_autoptr(GError) error = NULL;
     MskCib *cib = msk_cib_read(&error);
 
     if (cib == NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
-                       "see that cibadmin --query answers this user",
-                       "Pacemaker's devices are not known: %s", error->message);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = "fencing"),
+                  "see that cibadmin --query answers this user",
+                  "Pacemaker's devices are not known: %s", error->message);
     }
     return cib;
 }
 
 static void
-warn_of_lone_bmcs(MskDoctorCheck *self, const MskNames *hosts)
+warn_of_lone_bmcs(MskCheck *self, const MskNames *hosts)
 {
     if (hosts->n > 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
-                       "add a watchdog or a switched outlet as a second fencing level",
-                       "the only fence device of %s is the host's own BMC: when the host loses its "
-                       "power, the BMC does too, and the evacuation waits for an operator",
-                       msk_names_text(hosts));
+        msk_found(self->findings, MSK_AS(MSK_FOUND_LONE_BMC),
+                  "add a watchdog or a switched outlet as a second fencing level",
+                  "the only fence device of %s is the host's own BMC: when the host loses its "
+                  "power, the BMC does too, and the evacuation waits for an operator",
+                  msk_names_text(hosts));
     }
 }
 
 /* ---- the watchdog ------------------------------------------------------------------------ */
 
 static void
-check_disk_timeouts(MskDoctorCheck *self, const MskWatchdogSetup *setup)
+check_disk_timeouts(MskCheck *self, const MskWatchdogSetup *setup)
 {
     if (setup->msgwait_s == 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
-                       "run this as root, and check the disk with sbd -d DISK dump",
-                       "the header of SBD_DEVICE in %s cannot be read", setup->path);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_WATCHDOG_UNSAFE),
+                  "run this as root, and check the disk with sbd -d DISK dump",
+                  "the header of SBD_DEVICE in %s cannot be read", setup->path);
     } else if (setup->msgwait_s < 2 * setup->timeout_s) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
-                       "stop sbd on all hosts, and initialize the disk again with sbd -d DISK -1 "
-                       "WATCHDOG -4 MSGWAIT create",
-                       "msgwait of sbd's disk is %d s, less than twice its watchdog time-out of %d "
-                       "s: a host may count as fenced while it still runs",
-                       (int) setup->msgwait_s, (int) setup->timeout_s);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_WATCHDOG_UNSAFE),
+                  "stop sbd on all hosts, and initialize the disk again with sbd -d DISK -1 "
+                  "WATCHDOG -4 MSGWAIT create",
+                  "msgwait of sbd's disk is %d s, less than twice its watchdog time-out of %d "
+                  "s: a host may count as fenced while it still runs",
+                  (int) setup->msgwait_s, (int) setup->timeout_s);
     }
 }
 
 static void
-check_cluster_timeout(MskDoctorCheck *self, const MskWatchdogSetup *setup, int64_t wait_ms)
+check_cluster_timeout(MskCheck *self, const MskWatchdogSetup *setup, int64_t wait_ms)
 {
     g_autofree char *remedy =
         g_strdup_printf("crm_attribute --name stonith-watchdog-timeout --update %d "
@@ -166,50 +165,52 @@ check_cluster_timeout(MskDoctorCheck *self, const MskWatchdogSetup *setup, int64
                         (int) (2 * setup->timeout_s));
 
     if (wait_ms < 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "watchdog", remedy,
-                       "Pacemaker's watchdog time-out is negative, which is safe only if "
-                       "SBD_WATCHDOG_TIMEOUT is the same on all hosts");
+        msk_found(self->findings, MSK_AS(MSK_FOUND_WATCHDOG_UNSAFE, .level = MSK_FINDING_WARNING),
+                  remedy,
+                  "Pacemaker's watchdog time-out is negative, which is safe only if "
+                  "SBD_WATCHDOG_TIMEOUT is the same on all hosts");
     } else if (wait_ms > 0 && wait_ms < 2 * setup->timeout_s * 1000) {
-        msk_doctor_add(
-            self->findings, MSK_FINDING_PROBLEM, "watchdog", remedy,
+        msk_found(
+            self->findings, MSK_AS(MSK_FOUND_WATCHDOG_UNSAFE), remedy,
             "Pacemaker waits %d s for a lost host to reset itself, less than twice the watchdog's "
             "time-out of %d s: a host may count as fenced while it still runs",
             (int) (wait_ms / 1000), (int) setup->timeout_s);
     }
     if (wait_ms != 0 && setup->is_two_node) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
-                       "add a third member or a quorum device, or use sbd with a disk and set "
-                       "Pacemaker's watchdog time-out to 0",
-                       "with two_node in corosync.conf a host that is cut off keeps its quorum, so "
-                       "its watchdog does not reset it");
+        msk_found(self->findings, MSK_AS(MSK_FOUND_WATCHDOG_UNSAFE),
+                  "add a third member or a quorum device, or use sbd with a disk and set "
+                  "Pacemaker's watchdog time-out to 0",
+                  "with two_node in corosync.conf a host that is cut off keeps its quorum, so "
+                  "its watchdog does not reset it");
     }
 }
 
 /* Only this machine's can be seen. */
 static void
-check_watchdog(MskDoctorCheck *self, const MskCib *cib)
+check_watchdog(MskCheck *self, const MskCib *cib)
 {
     g_auto(MskWatchdogSetup) setup = msk_watchdog_setup_read();
     unsigned n_findings = self->findings->len;
 
     if (setup.path == NULL || !setup.is_running) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
-                       "install and enable sbd, then restart the cluster on this host",
-                       "Pacemaker relies on sbd, which does not run here: this host would count as "
-                       "fenced while it still runs");
+        msk_found(self->findings, MSK_AS(MSK_FOUND_WATCHDOG_UNSAFE),
+                  "install and enable sbd, then restart the cluster on this host",
+                  "Pacemaker relies on sbd, which does not run here: this host would count as "
+                  "fenced while it still runs");
     }
     if (setup.path == NULL) {
         return;
     }
     if (!setup.has_device) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
-                       "load the driver of this machine's watchdog, such as iTCO_wdt or "
-                       "ipmi_watchdog; sbd query-watchdog lists the devices",
-                       "SBD_WATCHDOG_DEV in %s is %s, which is not a watchdog device", setup.path,
-                       setup.device);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_WATCHDOG_UNSAFE),
+                  "load the driver of this machine's watchdog, such as iTCO_wdt or "
+                  "ipmi_watchdog; sbd query-watchdog lists the devices",
+                  "SBD_WATCHDOG_DEV in %s is %s, which is not a watchdog device", setup.path,
+                  setup.device);
     } else if (setup.is_software) {
-        msk_doctor_add(
-            self->findings, MSK_FINDING_WARNING, "watchdog", "use a hardware watchdog",
+        msk_found(
+            self->findings, MSK_AS(MSK_FOUND_WATCHDOG_UNSAFE, .level = MSK_FINDING_WARNING),
+            "use a hardware watchdog",
             "%s is the software watchdog (softdog), which cannot reset a host whose kernel hangs",
             setup.device);
     }
@@ -218,16 +219,16 @@ check_watchdog(MskDoctorCheck *self, const MskCib *cib)
     }
     check_cluster_timeout(self, &setup, msk_cib_watchdog_timeout_ms(cib));
     if (self->findings->len == n_findings) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "watchdog", NULL,
-                       "sbd runs on this host with %s and a time-out of %d s", setup.device,
-                       (int) setup.timeout_s);
+        msk_found_ok(self->findings, "watchdog",
+                     "sbd runs on this host with %s and a time-out of %d s", setup.device,
+                     (int) setup.timeout_s);
     }
 }
 
 static void
-check_remote_nodes(MskDoctorCheck *self, const MskCib *cib)
+check_remote_nodes(MskCheck *self, const MskCib *cib)
 {
-    const MskClusterState *cluster = self->doctor->facts.cluster;
+    const MskClusterState *cluster = self->run->facts.cluster;
     g_auto(MskNames) remotes = {0};
 
     for (unsigned i = 0; msk_cib_watchdog_timeout_ms(cib) != 0 && i < cluster->hosts->len; i++) {
@@ -238,19 +239,19 @@ check_remote_nodes(MskDoctorCheck *self, const MskCib *cib)
         }
     }
     if (remotes.n > 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "watchdog",
-                       "give sbd a shared disk and use fence_sbd, and leave remote nodes out of "
-                       "the pcmk_host_list of fence_watchdog",
-                       "Pacemaker relies on sbd without a disk for the remote nodes %s, but such "
-                       "an sbd never resets a remote node",
-                       msk_names_text(&remotes));
+        msk_found(self->findings, MSK_AS(MSK_FOUND_WATCHDOG_UNSAFE),
+                  "give sbd a shared disk and use fence_sbd, and leave remote nodes out of "
+                  "the pcmk_host_list of fence_watchdog",
+                  "Pacemaker relies on sbd without a disk for the remote nodes %s, but such "
+                  "an sbd never resets a remote node",
+                  msk_names_text(&remotes));
     }
 }
 
 static void
-check_isolating_devices(MskDoctorCheck *self, const MskCib *cib)
+check_isolating_devices(MskCheck *self, const MskCib *cib)
 {
-    const MskClusterState *cluster = self->doctor->facts.cluster;
+    const MskClusterState *cluster = self->run->facts.cluster;
     g_auto(MskNames) hosts = {0};
 
     for (unsigned i = 0; i < cluster->hosts->len; i++) {
@@ -261,18 +262,18 @@ check_isolating_devices(MskDoctorCheck *self, const MskCib *cib)
         }
     }
     if (hosts.n > 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
-                       "put a device that turns the host off into the same fencing level",
-                       "Pacemaker can fence %s with a device that leaves the instances running, "
-                       "such as fence_scsi, so its fencing is no proof",
-                       msk_names_text(&hosts));
+        msk_found(self->findings, MSK_AS(MSK_FOUND_PACEMAKER_FENCING),
+                  "put a device that turns the host off into the same fencing level",
+                  "Pacemaker can fence %s with a device that leaves the instances running, "
+                  "such as fence_scsi, so its fencing is no proof",
+                  msk_names_text(&hosts));
     }
 }
 
 static void
-check_watchdog_if_used(MskDoctorCheck *self, const MskCib *cib)
+check_watchdog_if_used(MskCheck *self, const MskCib *cib)
 {
-    const MskClusterState *cluster = self->doctor->facts.cluster;
+    const MskClusterState *cluster = self->run->facts.cluster;
     const MskClusterHost *own = msk_cluster_state_own(cluster, g_get_host_name());
     bool is_used = false;
 
@@ -292,17 +293,20 @@ check_watchdog_if_used(MskDoctorCheck *self, const MskCib *cib)
 
 /* A missing device is only a warning: the engine may have its own, which are not seen here. */
 void
-msk_doctor_cluster_fencing(MskDoctorCheck *self)
+msk_check_cluster_fencing(MskCheck *self)
 {
-    const MskClusterState *cluster = self->doctor->facts.cluster;
+    const MskClusterState *cluster = self->run->facts.cluster;
     g_auto(MskNames) without = {0};
     g_auto(MskNames) lone_bmcs = {0};
 
+    if (cluster == NULL) {
+        return;
+    }
     if (!cluster->can_fence) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
-                       "give each host a device and set it to true, unless the engine fences them "
-                       "with [fencing] devices_file",
-                       "stonith-enabled is false, so Pacemaker turns no host off");
+        msk_found(self->findings, MSK_AS(MSK_FOUND_PACEMAKER_FENCING),
+                  "give each host a device and set it to true, unless the engine fences them "
+                  "with [fencing] devices_file",
+                  "stonith-enabled is false, so Pacemaker turns no host off");
         return;
     }
     g_autoptr(MskCib) cib = read_cib(self);
@@ -311,14 +315,13 @@ msk_doctor_cluster_fencing(MskDoctorCheck *self)
         return;
     }
     if (msk_cib_turns_off(cib)) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
-                       "Pacemaker powers a fenced host off");
+        msk_found_ok(self->findings, "fencing", "Pacemaker powers a fenced host off");
     } else {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
-                       "crm_attribute --name stonith-action --update off (fencing-action from "
-                       "Pacemaker 3.0.2 on)",
-                       "stonith-action is reboot: a fenced host boots while its instances are "
-                       "being evacuated");
+        msk_found(self->findings, MSK_AS(MSK_FOUND_PACEMAKER_FENCING),
+                  "crm_attribute --name stonith-action --update off (fencing-action from "
+                  "Pacemaker 3.0.2 on)",
+                  "stonith-action is reboot: a fenced host boots while its instances are "
+                  "being evacuated");
     }
     for (unsigned i = 0; i < cluster->hosts->len; i++) {
         const MskClusterHost *host = g_ptr_array_index(cluster->hosts, i);
@@ -329,13 +332,13 @@ msk_doctor_cluster_fencing(MskDoctorCheck *self)
         }
     }
     if (without.n > 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "fencing",
-                       "give them one, unless the engine fences them with [fencing] devices_file",
-                       "Pacemaker has no device for %u of %u hosts: %s", without.n,
-                       cluster->hosts->len, msk_names_text(&without));
+        msk_found(self->findings, MSK_AS(MSK_FOUND_PACEMAKER_FENCING),
+                  "give them one, unless the engine fences them with [fencing] devices_file",
+                  "Pacemaker has no device for %u of %u hosts: %s", without.n, cluster->hosts->len,
+                  msk_names_text(&without));
     } else {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
-                       "Pacemaker has a device for each of its %u hosts", cluster->hosts->len);
+        msk_found_ok(self->findings, "fencing", "Pacemaker has a device for each of its %u hosts",
+                     cluster->hosts->len);
     }
     warn_of_lone_bmcs(self, &lone_bmcs);
     check_isolating_devices(self, cib);
@@ -343,70 +346,7 @@ msk_doctor_cluster_fencing(MskDoctorCheck *self)
     check_cold_start(self, cib);
 }
 
-/* ---- the engine's devices ---------------------------------------------------------------- */
-
-typedef struct {
-    const MskHost *host;
-    MskFencePlan *plan; /* (nullable) */
-    char *failure;      /* (nullable) */
-    const MskDoctor *doctor;
-} HostDevices;
-
-static void
-host_devices_free(void *data)
-{
-    HostDevices *self = data;
-
-    msk_fence_plan_free(self->plan);
-    g_free(self->failure);
-    g_free(self);
-}
-
-static void
-check_devices(void *data, G_GNUC_UNUSED void *unused)
-{
-    HostDevices *self = data;
-    unsigned limit_s = self->doctor->timeout_s - MIN(self->doctor->timeout_s - 1, FENCE_SPARE_S);
-
-    if (self->plan == NULL) {
-        return;
-    }
-    for (unsigned i = 0; i < self->plan->devices->len && self->failure == NULL; i++) {
-        MskFenceDevice *device = g_ptr_array_index(self->plan->devices, i);
-
-        device->timeout_s = MIN(device->timeout_s, limit_s);
-        self->failure = msk_fence_device_check(device, self->host->name,
-                                               self->doctor->engine->fence_agents_dir, -1);
-    }
-}
-
-static GPtrArray *
-list_host_names(const void *doctor, G_GNUC_UNUSED GError **error)
-{
-    return msk_host_list_names(((const MskDoctor *) doctor)->facts.hosts);
-}
-
-static GPtrArray *
-find_devices(const MskDoctor *doctor, const MskFenceFile *file)
-{
-    GPtrArray *all = g_ptr_array_new_with_free_func(host_devices_free);
-
-    for (unsigned i = 0; i < doctor->facts.hosts->len; i++) {
-        const MskHost *host = g_ptr_array_index(doctor->facts.hosts, i);
-        const MskFenceHost wanted = {host->name, host->control_attributes, list_host_names, doctor};
-        HostDevices *one = g_new0(HostDevices, 1);
-        g_autoptr(GError) error = NULL;
-
-        one->host = host;
-        one->doctor = doctor;
-        if (!msk_fence_file_find(file, &wanted, &one->plan, &error)) {
-            one->failure =
-                g_strdup_printf("host %s cannot be fenced: %s", host->name, error->message);
-        }
-        g_ptr_array_add(all, one);
-    }
-    return all;
-}
+/* ---- hosts without a device of the engine's ---------------------------------------------- */
 
 /* Whether one level works without the host's power supply and without its kernel. */
 static bool
@@ -447,12 +387,12 @@ pacemaker_clear(Pacemaker *self)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Pacemaker, pacemaker_clear)
 
 static Pacemaker
-read_pacemaker(MskDoctorCheck *check)
+read_pacemaker(MskCheck *check)
 {
-    const MskClusterState *cluster = check->doctor->facts.cluster;
+    const MskClusterState *cluster = check->run->facts.cluster;
     Pacemaker self = {.cluster = cluster,
                       .cib = cluster != NULL && cluster->can_fence ? read_cib(check) : NULL,
-                      .hosts = msk_host_list_names(check->doctor->facts.hosts),
+                      .hosts = msk_host_list_names(check->run->facts.hosts),
                       .nodes = g_ptr_array_new()};
 
     for (unsigned i = 0; cluster != NULL && i < cluster->hosts->len; i++) {
@@ -475,114 +415,95 @@ fencing_in_pacemaker(const Pacemaker *self, const char *host)
     return node != NULL ? msk_cib_fencing_of(self->cib, node) : (MskCibFencing){0};
 }
 
-static void
-report_unfenced(MskDoctorCheck *self, const Pacemaker *pacemaker, const MskNames *hosts)
-{
-    const MskDoctorSite *site = self->doctor->site;
+typedef enum { FENCED, NOT_FENCED, NOT_KNOWN } Coverage;
 
-    if (pacemaker->cluster == NULL || (pacemaker->cib == NULL && pacemaker->cluster->can_fence)) {
-        msk_doctor_add(self->findings, site->unknown_fencing, "fencing", NULL,
-                       "not checked: whether Pacemaker fences %s, for which the engine has no "
-                       "device; " ASK_CLUSTER,
-                       msk_names_text(hosts));
-        return;
+/* The host monitors know Pacemaker's devices too, also those of other clusters than this machine's.
+ */
+static Coverage
+coverage_of(const Pacemaker *pacemaker, MskCibFencing fencing, const MskWatch *watch,
+            const MskHost *host)
+{
+    const MskHostWatch *watched = msk_watch_find(watch, host->uuid);
+
+    if (fencing.has_device || (watched != NULL && watched->devices > MSK_DEVICES_ABSENT)) {
+        return FENCED;
     }
-    msk_doctor_add(self->findings, site->no_fence_device, "fencing",
-                   "give them one in [fencing] devices_file, unless Pacemaker fences them",
-                   "no device for %s: %s", msk_names_text(hosts), site->no_fence_device_risk);
+    if (pacemaker->cluster != NULL && (pacemaker->cib != NULL || !pacemaker->cluster->can_fence)) {
+        return NOT_FENCED;
+    }
+    return watched != NULL && (watched->devices == MSK_DEVICES_ABSENT ||
+                               (watch->n_monitors > 0 && !watched->may_have_older_monitors))
+               ? NOT_FENCED
+               : NOT_KNOWN;
 }
 
 static void
-check_coverage(MskDoctorCheck *self, const GPtrArray *all)
+report_unknown(MskCheck *self, const MskNames *hosts)
+{
+    g_autofree char *text =
+        g_strdup_printf("not checked: whether Pacemaker fences %s, for which the "
+                        "engine has no device; " ASK_CLUSTER,
+                        msk_names_text(hosts));
+
+    self->facts.has_unverified_hosts = true;
+    if (self->run->site->expects_pacemaker && self->run->mode != MSK_BY_ENGINE) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_PACEMAKER_FENCING), NULL, "%s", text);
+    } else {
+        msk_found_skipped(self->findings, "fencing", "%s", text);
+    }
+}
+
+static void
+report_unfenced(MskCheck *self, const MskHost *host)
+{
+    const MskSiteKind *site = self->run->site;
+
+    /* A single host has no other that could take its instances. */
+    msk_found(self->findings,
+              MSK_AS(MSK_FOUND_HOST_NOT_FENCEABLE, .host = host, .level = site->no_fence_device,
+                     .lapse = MSK_LAPSE_NO_FENCING,
+                     .wait = self->run->facts.hosts->len == 1 ? MSK_NEVER_STORED : 0),
+              "give each host a device in [fencing] devices_file, or in Pacemaker",
+              "no device for " MSK_HOST ": %s", site->no_fence_device_risk);
+}
+
+void
+msk_check_fencing_coverage(MskCheck *self, const GPtrArray *devices)
 {
     g_auto(Pacemaker) pacemaker = read_pacemaker(self);
     g_auto(MskNames) in_pacemaker = {0};
-    g_auto(MskNames) without = {0};
+    g_auto(MskNames) unknown = {0};
     g_auto(MskNames) lone_bmcs = {0};
 
-    for (unsigned i = 0; i < all->len; i++) {
-        const HostDevices *one = g_ptr_array_index(all, i);
+    for (unsigned i = 0; i < devices->len; i++) {
+        const MskHostDevices *one = g_ptr_array_index(devices, i);
 
-        if (one->plan != NULL ? has_independent_level(one->plan) : one->failure != NULL) {
+        if (one->plan != NULL ? has_independent_level(one->plan) : one->mistake != NULL) {
             continue;
         }
         MskCibFencing fencing = fencing_in_pacemaker(&pacemaker, one->host->name);
+        Coverage coverage = coverage_of(&pacemaker, fencing, self->run->facts.watch, one->host);
 
-        if (one->plan == NULL) {
-            msk_names_add_name(fencing.has_device ? &in_pacemaker : &without, one->host->name);
+        if (one->plan == NULL && coverage == NOT_FENCED) {
+            report_unfenced(self, one->host);
+        } else if (one->plan == NULL) {
+            msk_names_add_name(coverage == FENCED ? &in_pacemaker : &unknown, one->host->name);
         }
         if (fencing.has_device ? fencing.has_only_bmc : one->plan != NULL) {
             msk_names_add_name(&lone_bmcs, one->host->name);
         }
     }
     if (in_pacemaker.n > 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
-                       "Pacemaker has a device for %s", msk_names_text(&in_pacemaker));
+        msk_found_ok(self->findings, "fencing", "Pacemaker has a device for %s",
+                     msk_names_text(&in_pacemaker));
     }
-    if (without.n > 0) {
-        report_unfenced(self, &pacemaker, &without);
+    if (unknown.n > 0) {
+        report_unknown(self, &unknown);
     }
     warn_of_lone_bmcs(self, &lone_bmcs);
     if (pacemaker.cib != NULL) {
         check_isolating_devices(self, pacemaker.cib);
         check_watchdog_if_used(self, pacemaker.cib);
         check_cold_start(self, pacemaker.cib);
-    }
-}
-
-static void
-report_strays(MskDoctorCheck *self, const MskFenceFile *file)
-{
-    g_autoptr(GPtrArray) names = msk_host_list_names(self->doctor->facts.hosts);
-    g_autoptr(GPtrArray) strays = msk_fence_file_list_strays(file, names);
-
-    for (unsigned i = 0; i < strays->len; i++) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "fencing",
-                       "name the section as the host is named in its segment, or remove it", "%s",
-                       (const char *) g_ptr_array_index(strays, i));
-    }
-}
-
-void
-msk_doctor_fencing(MskDoctorCheck *self)
-{
-    const MskDoctor *doctor = self->doctor;
-    g_autoptr(MskFenceFile) file = NULL;
-    g_autoptr(GError) error = NULL;
-    unsigned n_good = 0;
-
-    if (doctor->engine == NULL || doctor->facts.hosts == NULL) {
-        return; /* which was said already */
-    }
-    if (doctor->engine->fence_file != NULL) {
-        file = msk_fence_file_read(doctor->engine->fence_file, &error);
-        if (file == NULL) {
-            msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "fencing",
-                           "correct the file: a running engine keeps its last valid version, but "
-                           "no engine starts with this one",
-                           "%s", error->message);
-            return;
-        }
-        report_strays(self, file);
-    }
-    g_autoptr(GPtrArray) all = find_devices(doctor, file);
-
-    msk_doctor_ask_each(all, check_devices, NULL);
-    for (unsigned i = 0; i < all->len; i++) {
-        const HostDevices *one = g_ptr_array_index(all, i);
-
-        if (one->failure != NULL) {
-            msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "fencing",
-                           "repair the device or correct its options: nothing is moved from a host "
-                           "that cannot be fenced",
-                           "%s", one->failure);
-        } else if (one->plan != NULL) {
-            n_good++;
-        }
-    }
-    check_coverage(self, all);
-    if (n_good > 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "fencing", NULL,
-                       "the fence devices of %u of %u hosts answer", n_good, all->len);
     }
 }

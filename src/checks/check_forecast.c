@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* The doctor's view of the planner's forecast: which instances would stay down, and why. */
+/* The planner's forecast: which instances would stay down, and why. */
 
 #include "base/error.h"
 #include "engine/nova/nova_survey.h"
 #include "engine/plan/forecast.h"
+#include "engine/plan/lapses.h"
 #include "program/compute_new.h"
 #include "program/operator_context.h"
 #include "checks/checks.h"
-#include "store/db/store_options.h"
 
 #define MIB_PER_GIB     1024.0
 #define GATEWAY_TIMEOUT 504
@@ -16,16 +16,16 @@
 /* ---- reading ----------------------------------------------------------------------------- */
 
 static void
-tell_unlisted(MskDoctorCheck *self, unsigned status, const GError *error)
+tell_unlisted(MskCheck *self, unsigned status, const GError *error)
 {
     if (status == 0 || status == GATEWAY_TIMEOUT) {
-        msk_doctor_add(
-            self->findings, MSK_FINDING_WARNING, "Nova",
-            "give it longer with --timeout, [nova] call_timeout, and in its load balancer",
-            "%s: %s", self->unfinished, error->message);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = "Nova"),
+                  "give it longer with --timeout, [nova] call_timeout, and in its load balancer",
+                  "%s: %s", self->type->unfinished, error->message);
     } else {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova", MSK_DOCTOR_NOVA_REMEDY, "%s",
-                       error->message);
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_NOVA_UNREACHABLE, .object = "servers", .wait = MSK_NEVER_STORED),
+                  MSK_NOVA_REMEDY, "%s", error->message);
     }
 }
 
@@ -44,11 +44,11 @@ count_instances(const MskSurvey *survey)
 
 /* @store: (nullable) NULL takes the hosts from the facts. */
 static bool
-read_survey(const MskDoctor *doctor, MskStore *store, MskSurvey *survey, GError **error)
+read_survey(const MskCheckRun *run, MskStore *store, MskSurvey *survey, GError **error)
 {
     g_autoptr(MskOperatorContext) opened =
-        msk_operator_context_new(doctor->config, store, NULL, error);
-    const GPtrArray *hosts = doctor->facts.hosts;
+        msk_operator_context_new(run->config, store, NULL, error);
+    const GPtrArray *hosts = run->facts.hosts;
 
     if (opened == NULL || (store != NULL && msk_survey_load_hosts(survey, &opened->context,
                                                                   error) != MSK_STORE_DONE)) {
@@ -64,16 +64,17 @@ read_survey(const MskDoctor *doctor, MskStore *store, MskSurvey *survey, GError 
 }
 
 void
-msk_doctor_kvm_survey(MskDoctorCheck *self)
+msk_check_kvm_survey(MskCheck *self)
 {
-    MskStoreOptions options = msk_store_options(self->doctor->config);
     g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
     g_autoptr(GError) error = NULL;
-    g_autoptr(MskStore) store = msk_store_open(&options, &error);
 
-    if (store == NULL || !read_survey(self->doctor, store, survey, &error)) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "protection", NULL, "not known: %s",
-                       error->message);
+    if (!msk_check_has(self, self->run->facts.store)) {
+        return;
+    }
+    if (!read_survey(self->run, self->run->facts.store, survey, &error)) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = "protection"), NULL,
+                  "not known: %s", error->message);
         return;
     }
     self->facts.survey = g_steal_pointer(&survey);
@@ -81,39 +82,45 @@ msk_doctor_kvm_survey(MskDoctorCheck *self)
 
 /* Python Masakari's database has no states of hosts, and with Nova nothing else of it is needed. */
 void
-msk_doctor_nova_survey(MskDoctorCheck *self)
+msk_check_nova_survey(MskCheck *self)
 {
-    MskStoreOptions options = msk_store_options(self->doctor->config);
-    g_autoptr(MskStore) store = msk_store_open(&options, NULL);
+    MskStore *store = self->run->facts.store;
     g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
     g_autoptr(GError) error = NULL;
 
+    if (!msk_check_has(self, self->run->facts.services)) {
+        return;
+    }
     survey->skips_placement = true;
-    if (!read_survey(self->doctor, store, survey, &error)) {
+    if (!read_survey(self->run, store, survey, &error)) {
         tell_unlisted(self, survey->call.status, error);
         return;
     }
-    msk_doctor_add(self->findings, MSK_FINDING_OK, "Nova", NULL, "%u instances on %u hosts",
-                   count_instances(survey), self->doctor->facts.services->len);
+    msk_found_ok(self->findings, "Nova", "%u instances on %u hosts", count_instances(survey),
+                 self->run->facts.services->len);
     for (unsigned i = 0; i < survey->gaps->len; i++) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "protection", MSK_DOCTOR_NOVA_REMEDY,
-                       "the forecast does not know %s", (const char *) survey->gaps->pdata[i]);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = "protection"),
+                  MSK_NOVA_REMEDY, "the forecast does not know %s",
+                  (const char *) survey->gaps->pdata[i]);
     }
     self->facts.survey = g_steal_pointer(&survey);
 }
 
 void
-msk_doctor_placement(MskDoctorCheck *self)
+msk_check_placement(MskCheck *self)
 {
+    if (!msk_check_has(self, self->run->facts.services)) {
+        return;
+    }
     g_autoptr(GError) error = NULL;
-    g_autoptr(MskCompute) nova = msk_compute_new(self->doctor->config, &error);
+    g_autoptr(MskCompute) nova = msk_compute_new(self->run->config, &error);
 
     self->facts.hypervisors = nova != NULL ? msk_nova_read_placement(nova, &error) : NULL;
     if (self->facts.hypervisors == NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "room",
-                       "see that Placement runs, and that [DEFAULT] os_privileged_user_* has the "
-                       "role admin",
-                       "not known: %s", error->message);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = "room"),
+                  "see that Placement runs, and that [DEFAULT] os_privileged_user_* has the "
+                  "role admin",
+                  "not known: %s", error->message);
     }
 }
 
@@ -126,11 +133,11 @@ name_of(const MskInstance *instance)
 }
 
 static void
-tell_reason(const MskDoctor *doctor, const GArray *verdicts, MskReason reason, MskFate fate,
+tell_reason(const MskCheckRun *run, const GArray *verdicts, MskReason reason, MskFate fate,
             GPtrArray *findings)
 {
     const MskReasonType *type = msk_reason_type(reason);
-    const char *key = doctor->engine != NULL ? doctor->engine->host.ha_key : NULL;
+    const char *key = run->engine != NULL ? run->engine->host.ha_key : NULL;
     g_autoptr(GString) remedy = g_string_new(type->remedy);
     g_auto(MskNames) names = {0};
 
@@ -146,26 +153,88 @@ tell_reason(const MskDoctor *doctor, const GArray *verdicts, MskReason reason, M
     if (key != NULL) {
         (void) g_string_replace(remedy, "HA_Enabled", key, 1); /* most remedies have none */
     }
-    if (names.n > 0) {
-        msk_doctor_add(findings, remedy->len > 0 ? MSK_FINDING_WARNING : MSK_FINDING_OK,
-                       "protection", remedy->len > 0 ? remedy->str : NULL,
-                       "%u of %u instances %s down when their host fails (%s): %s", names.n,
-                       verdicts->len, fate == MSK_FATE_STAYS ? "stay" : "may stay", type->text,
-                       msk_names_text(&names));
+    if (names.n == 0) {
+        return;
     }
+    g_autofree char *text = g_strdup_printf(
+        "%u of %u instances %s down when their host fails (%s): %s", names.n, verdicts->len,
+        fate == MSK_FATE_STAYS ? "stay" : "may stay", type->text, msk_names_text(&names));
+    /* The other reasons are the operator's choice, or have findings of their own. */
+    bool is_news = fate == MSK_FATE_STAYS &&
+                   (type->cause == MSK_CAUSE_INSTANCE || type->cause == MSK_CAUSE_CAPACITY);
+
+    if (remedy->len == 0) {
+        msk_found_ok(findings, "protection", "%s", text);
+    } else {
+        msk_found(findings,
+                  MSK_AS(MSK_FOUND_INSTANCES_UNPROTECTED, .object = type->name,
+                         .wait = is_news ? 0 : MSK_NEVER_STORED),
+                  remedy->str, "%s", text);
+    }
+}
+
+/* Returns: the number of instances that fit elsewhere, but lack another link. */
+static unsigned
+tell_lapses(const GArray *verdicts, GPtrArray *findings)
+{
+    MskNames names[MSK_N_REASONS] = {0};
+    unsigned n_lapsed = 0;
+
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        MskVerdict verdict = g_array_index(verdicts, MskVerdict, i);
+
+        if (verdict.fate != MSK_FATE_RECOVERED) {
+            continue;
+        }
+        msk_verdict_apply_lapse(&verdict);
+        verdict = msk_verdict_protection(verdict, verdict.instance->is_restarted);
+        if (verdict.fate != MSK_FATE_RECOVERED) {
+            g_autofree char *name = msk_quoted(name_of(verdict.instance));
+
+            msk_names_add(&names[verdict.reason], "%s on %s", name, verdict.source->name);
+            n_lapsed++;
+        }
+    }
+    for (MskReason reason = 0; reason < MSK_N_REASONS; reason++) {
+        const MskReasonType *type = msk_reason_type(reason);
+
+        if (names[reason].n > 0) {
+            msk_found(findings, MSK_AS(MSK_FOUND_PROTECTION_LAPSED, .object = type->name),
+                      "follow the remedies of the other findings",
+                      "%u of %u instances are not protected (%s): %s", names[reason].n,
+                      verdicts->len, type->text, msk_names_text(&names[reason]));
+        }
+        msk_names_clear(&names[reason]);
+    }
+    return n_lapsed;
+}
+
+/* Whether a link may be broken although there is no finding. */
+static bool
+is_in_doubt(const MskCheckRun *run)
+{
+    static const MskCheckId links[] = {MSK_CHECK_DATABASE, MSK_CHECK_RECOVERIES,
+                                       MSK_CHECK_API,      MSK_CHECK_MONITORS,
+                                       MSK_CHECK_FENCING,  MSK_CHECK_WATCHERS};
+    bool in_doubt = run->facts.has_unverified_hosts;
+
+    for (size_t i = 0; i < G_N_ELEMENTS(links); i++) {
+        in_doubt = in_doubt || run->outcomes[links[i]].is_incomplete;
+    }
+    return in_doubt;
 }
 
 /* Missing room is told for each segment, and room that is not known by the check that reads it. */
 static void
-tell_protection(const MskDoctor *doctor, const GArray *verdicts, GPtrArray *findings)
+tell_protection(const MskCheckRun *run, const GArray *verdicts, GPtrArray *findings)
 {
     unsigned n_recovered = 0;
     unsigned n_excluded = 0;
 
     for (MskReason reason = MSK_REASON_NONE + 1; reason < MSK_N_REASONS; reason++) {
         if (reason != MSK_REASON_NO_ROOM && reason != MSK_REASON_ROOM_UNKNOWN) {
-            tell_reason(doctor, verdicts, reason, MSK_FATE_STAYS, findings);
-            tell_reason(doctor, verdicts, reason, MSK_FATE_UNCERTAIN, findings);
+            tell_reason(run, verdicts, reason, MSK_FATE_STAYS, findings);
+            tell_reason(run, verdicts, reason, MSK_FATE_UNCERTAIN, findings);
         }
     }
     for (unsigned i = 0; i < verdicts->len; i++) {
@@ -174,10 +243,20 @@ tell_protection(const MskDoctor *doctor, const GArray *verdicts, GPtrArray *find
         n_recovered += verdict->fate == MSK_FATE_RECOVERED ? 1 : 0;
         n_excluded += msk_reason_type(verdict->reason)->cause == MSK_CAUSE_EXCLUSION ? 1 : 0;
     }
-    if (n_recovered > 0 && n_recovered + n_excluded == verdicts->len) {
-        msk_doctor_add(findings, MSK_FINDING_OK, "protection", NULL,
-                       "all %u %sinstances are evacuated when their host fails", n_recovered,
-                       n_excluded > 0 ? "other " : "");
+    if (tell_lapses(verdicts, findings) > 0 || n_recovered == 0 ||
+        n_recovered + n_excluded < verdicts->len) {
+        return;
+    }
+    if (is_in_doubt(run)) {
+        msk_found_skipped(
+            findings, "protection",
+            "not verified: all %u %sinstances fit on other hosts, but it is not known "
+            "that each host is watched and can be fenced",
+            n_recovered, n_excluded > 0 ? "other " : "");
+    } else {
+        msk_found_ok(findings, "protection",
+                     "all %u %sinstances are evacuated when their host fails", n_recovered,
+                     n_excluded > 0 ? "other " : "");
     }
 }
 
@@ -196,17 +275,16 @@ tell_bad_metadata(const GArray *verdicts, GPtrArray *findings)
         }
     }
     if (names.n > 0) {
-        msk_doctor_add(
-            findings, MSK_FINDING_WARNING, "metadata",
-            "give a priority as a whole number, a mark or an exclusion as True or False, "
-            "and a group as a name",
-            "%u instances have metadata that cannot be read and are ignored: %s", names.n,
-            msk_names_text(&names));
+        msk_found(findings, MSK_AS(MSK_FOUND_METADATA_INVALID),
+                  "give a priority as a whole number, a mark or an exclusion as True or False, "
+                  "and a group as a name",
+                  "%u instances have metadata that cannot be read and are ignored: %s", names.n,
+                  msk_names_text(&names));
     }
 }
 
 static void
-tell_local_disks(const MskDoctor *self, const GArray *verdicts, GPtrArray *findings)
+tell_local_disks(const MskCheckRun *self, const GArray *verdicts, GPtrArray *findings)
 {
     g_auto(MskNames) local = {0};
     g_auto(MskNames) ephemeral = {0};
@@ -221,15 +299,15 @@ tell_local_disks(const MskDoctor *self, const GArray *verdicts, GPtrArray *findi
         }
     }
     if (local.n + ephemeral.n == 0 || self->shared_storage) {
-        msk_doctor_add(findings, MSK_FINDING_OK, "disks", NULL,
-                       local.n + ephemeral.n == 0
-                           ? "every instance that is evacuated has its disks on volumes"
-                           : "all hosts share the instances' disks, as you say");
+        msk_found_ok(findings, "disks",
+                     local.n + ephemeral.n == 0
+                         ? "every instance that is evacuated has its disks on volumes"
+                         : "all hosts share the instances' disks, as you say");
         return;
     }
     if (local.n > 0) {
-        msk_doctor_add(
-            findings, MSK_FINDING_WARNING, "disks",
+        msk_found(
+            findings, MSK_AS(MSK_FOUND_LOCAL_DISKS),
             "boot such instances from volumes, or set [host_failure] evacuate_local_disk_instances "
             "= false; if all hosts share Nova's disks (Ceph, NFS), say so with --shared-storage",
             "%u instances have a local disk: an evacuation rebuilds them from their image, "
@@ -237,8 +315,8 @@ tell_local_disks(const MskDoctor *self, const GArray *verdicts, GPtrArray *findi
             local.n, msk_names_text(&local));
     }
     if (ephemeral.n > 0) {
-        msk_doctor_add(
-            findings, MSK_FINDING_WARNING, "disks",
+        msk_found(
+            findings, MSK_AS(MSK_FOUND_LOCAL_DISKS),
             "keep important data on volumes, or set [host_failure] evacuate_local_disk_instances = "
             "false; if all hosts share Nova's disks (Ceph, NFS), say so with --shared-storage",
             "%u instances boot from a volume, but their flavor has an ephemeral disk: an "
@@ -298,16 +376,15 @@ tell_missing_room(const GArray *verdicts, const Failure *failure, GPtrArray *fin
     }
     g_autofree char *amounts = msk_amounts_text(lacks);
 
-    msk_doctor_add(
-        findings, MSK_FINDING_WARNING, "room",
-        only_reserved ? "one reserved host takes them all: add one that has room for "
-                        "all, or choose the method rh_priority"
-                      : msk_reason_type(MSK_REASON_NO_ROOM)->remedy,
-        "segment %s has no room for %u of %u instances of its host %s (%.1f GiB in all): "
-        "%s; too little is free: %s",
-        host->segment_name, failure->n_left, failure->n_moved, host->name,
-        (double) failure->memory_mib / MIB_PER_GIB, msk_names_text(&names),
-        lacks != 0 ? amounts : "no host has enough of everything");
+    msk_found(findings, MSK_AS(MSK_FOUND_NO_ROOM, .segment = host->segment_name),
+              only_reserved ? "one reserved host takes them all: add one that has room for "
+                              "all, or choose the method rh_priority"
+                            : msk_reason_type(MSK_REASON_NO_ROOM)->remedy,
+              "segment %s has no room for %u of %u instances of its host %s (%.1f GiB in all): "
+              "%s; too little is free: %s",
+              host->segment_name, failure->n_left, failure->n_moved, host->name,
+              (double) failure->memory_mib / MIB_PER_GIB, msk_names_text(&names),
+              lacks != 0 ? amounts : "no host has enough of everything");
 }
 
 /* Reports the host that leaves most instances without room, or else the largest. */
@@ -329,17 +406,15 @@ tell_room(const MskSegmentForecast *segment, const GArray *verdicts, GHashTable 
     if (worst.host != NULL && worst.n_left > 0) {
         tell_missing_room(verdicts, &worst, findings);
     } else if (segment->awaits_room) {
-        msk_doctor_add(
-            findings, MSK_FINDING_WARNING, "room",
-            "make room or add a host; 'masakari-status instances' says what each one needs",
-            "instances of a failed host of segment %s find no other host", segment->name);
+        msk_found(findings, MSK_AS(MSK_FOUND_NO_ROOM, .segment = segment->name),
+                  "make room or add a host; 'masakari-status instances' says what each one needs",
+                  "instances of a failed host of segment %s find no other host", segment->name);
     } else if (worst.host != NULL && segment->n_tolerated > 0) {
-        msk_doctor_add(
-            findings, MSK_FINDING_OK, "room", NULL,
-            "segment %s has room for the instances of its largest host %s, %.1f GiB, and "
-            "tolerates the failure of %u of its %u hosts",
-            segment->name, worst.host->name, (double) worst.memory_mib / MIB_PER_GIB,
-            segment->n_tolerated, segment->hosts->len);
+        msk_found_ok(findings, "room",
+                     "segment %s has room for the instances of its largest host %s, %.1f GiB, and "
+                     "tolerates the failure of %u of its %u hosts",
+                     segment->name, worst.host->name, (double) worst.memory_mib / MIB_PER_GIB,
+                     segment->n_tolerated, segment->hosts->len);
     }
 }
 
@@ -362,21 +437,28 @@ tell_segments(const MskCloud *cloud, const GArray *verdicts, GPtrArray *findings
 }
 
 void
-msk_doctor_compare_forecast(const MskDoctor *self, GPtrArray *findings)
+msk_check_forecast(MskCheck *self)
 {
-    MskSurvey *survey = self->facts.survey;
+    const MskCheckRun *run = self->run;
+    MskSurvey *survey = run->facts.survey; /* no other check reads it */
 
-    if (self->facts.hypervisors != NULL) {
-        msk_nova_add_placement(survey, self->facts.hypervisors);
+    if (!msk_check_has(self, survey) || !msk_check_has(self, run->facts.hosts)) {
+        return;
+    }
+    if (run->facts.hypervisors != NULL) {
+        msk_nova_add_placement(survey, run->facts.hypervisors);
     }
     g_autoptr(GArray) verdicts = msk_forecast_each_host(&survey->cloud);
+    g_autoptr(GPtrArray) others = msk_check_run_results(run, MSK_CHECK_FORECAST);
 
-    if (self->site->may_rebuild_disks) {
-        tell_local_disks(self, verdicts, findings);
+    if (run->site->may_rebuild_disks) {
+        tell_local_disks(run, verdicts, self->findings);
     }
-    tell_protection(self, verdicts, findings);
-    tell_bad_metadata(verdicts, findings);
-    if (self->site->has_room_in_survey || self->facts.hypervisors != NULL) {
-        tell_segments(&survey->cloud, verdicts, findings);
+    /* After the forecast, so that a lapse hides nothing that has to be repaired as well. */
+    msk_survey_apply_findings(survey, others);
+    tell_protection(run, verdicts, self->findings);
+    tell_bad_metadata(verdicts, self->findings);
+    if (run->site->has_inventory || msk_check_has(self, run->facts.hypervisors)) {
+        tell_segments(&survey->cloud, verdicts, self->findings);
     }
 }

@@ -1,79 +1,75 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* The findings of doctor about recoveries that are held or paused. */
+/* The checks of the records: recoveries that are held or paused, storage, crash loops, alerts. */
 
 #include "checks/checks.h"
 
+#include "checks/host_advice.h"
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"
-#include "checks/host_advice.h"
-#include "store/records/host_states.h"
+#include "store/records/messages.h"
 #include "store/records/pauses.h"
 #include "store/records/storage_reports.h"
+#include "store/tables/vmove_rows.h"
 
-#define MAX_HELD 10 /* hosts that get a finding of their own */
+#define FORGOTTEN_US G_TIME_SPAN_DAY
+#define MAX_MOVED    100 /* instances that one finding names */
 
-/* @ret_unknown, @ret_warned: (inout) */
+/* ---- storage ----------------------------------------------------------------------------- */
+
+/* @report: (nullable) */
 static void
-note_probes(const MskStorageReport *report, const char *host, MskNames *ret_unknown,
-            MskNames *ret_warned)
+check_probes(const MskStorageReport *report, const MskHost *host, GPtrArray *findings)
 {
     for (unsigned i = 0; report != NULL && i < report->storages->len; i++) {
         const MskStorage *one = &g_array_index(report->storages, MskStorage, i);
+        const MskAbout *about = MSK_AS(MSK_FOUND_STORAGE_PROBE, .host = host, .object = one->name);
 
         if (one->health == MSK_STORAGE_UNKNOWN) {
-            msk_names_add(ret_unknown, "%s on %s (%s)", one->name, host,
-                          one->cause != NULL ? one->cause : "no result yet");
-        }
-        if (one->warning != NULL) {
-            msk_names_add(ret_warned, "%s on %s (%s)", one->name, host, one->warning);
+            msk_found(findings, about,
+                      "check [storage] in the configuration of the instance monitor",
+                      "this probe cannot detect an outage: %s on " MSK_HOST " (%s)", one->name,
+                      one->cause != NULL ? one->cause : "no result yet");
+        } else if (one->warning != NULL) {
+            msk_found(findings, about, "correct that on the storage",
+                      "evacuated instances may not start: %s on " MSK_HOST " (%s)", one->name,
+                      one->warning);
         }
     }
 }
 
 static void
-check_storages(MskStore *store, GPtrArray *findings)
+check_storages(MskCheck *self, const GPtrArray *records)
 {
-    g_autoptr(GPtrArray) records = NULL;
     g_autoptr(GHashTable) reports = NULL;
-    g_auto(MskNames) unknown = {0};
-    g_auto(MskNames) warned = {0};
 
-    if (msk_store_host_records(store, NULL, &records, NULL) != MSK_STORE_DONE ||
-        msk_store_storage_reports(store, false, &reports, NULL) != MSK_STORE_DONE) {
+    if (!msk_check_read(self,
+                        msk_store_storage_reports(self->run->facts.store, false, &reports, NULL))) {
         return;
     }
     for (unsigned i = 0; i < records->len; i++) {
-        const MskHostRecord *status = g_ptr_array_index(records, i);
-        g_autofree char *text = msk_host_storage_text(status);
+        const MskHostRecord *record = g_ptr_array_index(records, i);
+        g_autofree char *text = msk_host_storage_text(record);
 
         if (text != NULL) {
-            msk_doctor_add(
-                findings,
-                status->storage.blocked_at.us != 0 ? MSK_FINDING_WARNING : MSK_FINDING_PROBLEM,
-                "storage", "see 'masakari-status hosts'", "%s: %s", status->host->name, text);
+            msk_found(self->findings,
+                      MSK_AS(record->storage.blocked_at.us != 0 ? MSK_FOUND_HOST_BLOCKLISTED
+                                                                : MSK_FOUND_STORAGE_LOST,
+                             .host = record->host),
+                      "see 'masakari-status hosts'", MSK_HOST ": %s", text);
         }
-        note_probes(g_hash_table_lookup(reports, status->host->uuid), status->host->name, &unknown,
-                    &warned);
-    }
-    if (unknown.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "storage",
-                       "check [storage] in the configuration of the instance monitor",
-                       "these probes cannot detect an outage: %s", msk_names_text(&unknown));
-    }
-    if (warned.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "storage", NULL,
-                       "evacuated instances may not start: %s", msk_names_text(&warned));
+        check_probes(g_hash_table_lookup(reports, record->host->uuid), record->host,
+                     self->findings);
     }
 }
 
 static void
-check_instance_storages(MskStore *store, GPtrArray *findings)
+check_instance_storages(MskCheck *self)
 {
     g_autoptr(GPtrArray) down = NULL;
     g_auto(MskNames) failed = {0};
 
-    if (msk_store_down_list(store, NULL, &down, NULL) != MSK_STORE_DONE) {
+    if (!msk_check_read(self, msk_store_down_list(self->run->facts.store, NULL, &down, NULL))) {
         return;
     }
     for (unsigned i = 0; i < down->len; i++) {
@@ -84,62 +80,193 @@ check_instance_storages(MskStore *store, GPtrArray *findings)
         }
     }
     if (failed.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "recoveries",
-                       "repair the storage; 'masakari-status hosts' shows their hosts",
-                       "instances are down because their storage has failed: %s",
-                       msk_names_text(&failed));
+        msk_found(self->findings, MSK_AS(MSK_FOUND_STORAGE_FAILED),
+                  "repair the storage; 'masakari-status hosts' shows their hosts",
+                  "instances are down because their storage has failed: %s",
+                  msk_names_text(&failed));
+    }
+}
+
+/* ---- holds ------------------------------------------------------------------------------- */
+
+static void
+judge_pause(const MskPause *pause, MskWallTime now, GPtrArray *findings)
+{
+    g_autofree char *scope = msk_pause_scope(pause);
+    g_autofree char *end = msk_pause_end(pause);
+    g_autofree char *since = msk_date_text((MskWallTime){pause->since_us});
+    g_autofree char *command = msk_resume_command(pause);
+    g_autofree char *remedy = g_strconcat("when the planned work is done, run: ", command, NULL);
+
+    msk_found(findings, MSK_AS(MSK_FOUND_RECOVERY_PAUSED, .segment = pause->segment), remedy,
+              "%s has paused the recovery of %s %s", pause->user, scope, end);
+    if (pause->until_us == 0 && now.wall_us - pause->since_us > FORGOTTEN_US) {
+        msk_found(findings,
+                  MSK_AS(MSK_FOUND_HOLD_FORGOTTEN, .segment = pause->segment, .object = "pause"),
+                  remedy, "the recovery of %s has been paused since %s, without an end", scope,
+                  since);
+    }
+}
+
+static void
+judge_record(const MskHostRecord *record, const MskHostOverview *overview, GPtrArray *findings)
+{
+    const MskHost *host = record->host;
+    g_auto(MskHostAdvice) advice = msk_host_advise(record, overview->pauses);
+    g_autofree char *remedy = msk_host_advice_remedy(&advice);
+
+    if (advice.instances_wait) {
+        msk_found(findings, MSK_AS(MSK_FOUND_RECOVERY_HELD, .host = host), remedy,
+                  "the recovery of host %s is held: %s", host->name, advice.waits_for);
+    } else if (record->wish.maintenance && record->state != MSK_HOST_DOWN &&
+               !msk_host_is_alive(record)) {
+        msk_found(findings,
+                  MSK_AS(MSK_FOUND_HOST_ON_MAINTENANCE, .host = host, .object = "missing",
+                         .subject = "recoveries"),
+                  "start them before you end their maintenance, unless they are to be fenced and "
+                  "evacuated",
+                  "hosts on maintenance are missing: " MSK_HOST);
     }
 }
 
 void
-msk_doctor_recoveries(MskStore *store, MskDoctorFacts *facts, GPtrArray *findings)
+msk_judge_holds(MskCheck *self, const GPtrArray *records)
 {
-    g_auto(MskHostOverview) overview = {0};
-    g_auto(MskNames) others = {0};
-    g_auto(MskNames) missing = {0};
-    unsigned n_held = 0;
+    const MskHostOverview *overview = self->run->facts.overview;
 
-    if (msk_store_host_overview(store, &overview, NULL) != MSK_STORE_DONE) {
-        return; /* the check of the database tells of that */
+    for (unsigned i = 0; i < overview->pauses->len; i++) {
+        judge_pause(g_ptr_array_index(overview->pauses, i), overview->wall, self->findings);
     }
-    facts->troubled = g_ptr_array_ref(overview.troubled);
-    check_storages(store, findings);
-    check_instance_storages(store, findings);
-    for (unsigned i = 0; i < overview.pauses->len; i++) {
-        const MskPause *pause = g_ptr_array_index(overview.pauses, i);
-        g_autofree char *scope = msk_pause_scope(pause);
-        g_autofree char *end = msk_pause_end(pause);
-        g_autofree char *command = msk_resume_command(pause);
-        g_autofree char *remedy =
-            g_strconcat("when the planned work is done, run: ", command, NULL);
-
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "recoveries", remedy,
-                       "%s has paused the recovery of %s %s", pause->user, scope, end);
+    for (unsigned i = 0; i < overview->troubled->len; i++) {
+        judge_record(g_ptr_array_index(overview->troubled, i), overview, self->findings);
     }
-    for (unsigned i = 0; i < overview.troubled->len; i++) {
-        const MskHostRecord *status = g_ptr_array_index(overview.troubled, i);
-        g_auto(MskHostAdvice) advice = msk_host_advise(status, overview.pauses);
-        g_autofree char *remedy = msk_host_advice_remedy(&advice);
+    for (unsigned i = 0; i < records->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(records, i);
 
-        if (advice.instances_wait && n_held++ < MAX_HELD) {
-            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "recoveries", remedy,
-                           "the recovery of host %s is held: %s", status->host->name,
-                           advice.waits_for);
-        } else if (advice.instances_wait) {
-            msk_names_add_name(&others, status->host->name);
-        } else if (status->wish.maintenance && status->state != MSK_HOST_DOWN &&
-                   !msk_host_is_alive(status)) {
-            msk_names_add_name(&missing, status->host->name);
+        if (record->wish.maintenance && msk_age_us(record->since, overview->now) > FORGOTTEN_US) {
+            g_autofree char *since = msk_date_text(msk_to_wall(record->since, record->ahead_us));
+
+            msk_found(
+                self->findings,
+                MSK_AS(MSK_FOUND_HOLD_FORGOTTEN, .host = record->host, .object = "maintenance"),
+                MSK_END_MAINTENANCE_REMEDY,
+                MSK_HOST " has been on maintenance since %s, so its failure is not recovered",
+                since);
         }
     }
-    if (missing.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "recoveries",
-                       "start them before you end their maintenance, unless they are to be fenced "
-                       "and evacuated",
-                       "hosts on maintenance are missing: %s", msk_names_text(&missing));
+}
+
+/* ---- instances that may run twice -------------------------------------------------------- */
+
+/* Returns: (transfer full) the instances that the host's last evacuation may have started. */
+static char *
+list_moved(MskCheck *self, const MskHostRecord *record)
+{
+    const MskVmoveFilter filter = {.notification_uuid = record->notification_uuid};
+    g_autoptr(GPtrArray) moves = NULL;
+    GString *text = g_string_new(NULL);
+    unsigned n = 0;
+
+    if (record->notification_uuid == NULL ||
+        !msk_check_read(
+            self, msk_store_vmove_list(self->run->facts.store, &filter, NULL, &moves, NULL))) {
+        moves = g_ptr_array_new();
     }
-    if (others.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "recoveries", "run: masakari-status hosts",
-                       "the recoveries of further hosts are held: %s", msk_names_text(&others));
+    for (unsigned i = 0; i < moves->len; i++) {
+        const MskVmove *move = g_ptr_array_index(moves, i);
+        g_autofree char *name = msk_quoted(move->instance_name);
+
+        if (g_strcmp0(move->status, "pending") != 0 && g_strcmp0(move->status, "ignored") != 0 &&
+            n++ < MAX_MOVED) {
+            g_string_append_printf(text, "%s%s", n > 1 ? ", " : "", name);
+        }
+    }
+    if (n == 0) {
+        g_string_append(text, "those that 'masakari-status report' shows as moved");
+    } else if (n > MAX_MOVED) {
+        g_string_append_printf(text, " and %u more", n - MAX_MOVED);
+    }
+    return g_string_free(text, FALSE);
+}
+
+static void
+check_refuted(MskCheck *self, const GPtrArray *records)
+{
+    for (unsigned i = 0; i < records->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(records, i);
+
+        if (record->evidence.refuted_at.us != 0) {
+            g_autofree char *moved = list_moved(self, record);
+
+            msk_found(self->findings, MSK_AS(MSK_FOUND_MAY_RUN_TWICE, .host = record->host),
+                      "power " MSK_HOST " off now, then check the disks of these instances, and "
+                      "repair the fencing of the host",
+                      "host %s has lived through its evacuation, so these instances may run twice "
+                      "and corrupt their disks: %s",
+                      record->host->name, moved);
+        }
+    }
+}
+
+/* ---- the checks -------------------------------------------------------------------------- */
+
+void
+msk_check_recoveries(MskCheck *self)
+{
+    MskStore *store = self->run->facts.store;
+    g_autoptr(GPtrArray) records = NULL;
+
+    if (msk_check_has(self, store) &&
+        msk_check_read(self, msk_store_host_records(store, NULL, &records, NULL))) {
+        check_refuted(self, records);
+        check_storages(self, records);
+        check_instance_storages(self);
+        msk_judge_holds(self, records);
+    }
+}
+
+void
+msk_check_crash_loops(MskCheck *self)
+{
+    const MskFacts *facts = &self->run->facts;
+    g_autoptr(GPtrArray) loops = NULL;
+
+    if (!msk_check_has(self, facts->store) ||
+        !msk_check_read(self, msk_store_crash_loops(facts->store, &loops, NULL))) {
+        return;
+    }
+    for (unsigned i = 0; i < loops->len; i++) {
+        const MskCrashLoop *loop = g_ptr_array_index(loops, i);
+        g_autofree char *remedy =
+            g_strconcat("read its QEMU log on that host; to end the restarts, stop it, or run: "
+                        "masakari-manage instance give-up ",
+                        loop->instance_uuid, NULL);
+
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_CRASH_LOOP, .host_name = loop->host, .segment = loop->segment,
+                         .object = loop->instance_uuid),
+                  remedy, "instance %s on host %s fails again within a minute of each restart",
+                  loop->instance_uuid, loop->host);
+    }
+}
+
+void
+msk_check_alerts(MskCheck *self)
+{
+    MskStore *store = self->run->facts.store;
+    MskStuckMessages stuck = {0};
+
+    if (!msk_check_has(self, store) ||
+        !msk_check_read(self, msk_store_stuck_messages(store, &stuck, NULL))) {
+        return;
+    }
+    g_autofree char *failure = stuck.failure;
+    g_autofree char *since = msk_date_text(stuck.since);
+
+    if (stuck.n_messages > 0) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_ALERTS_STUCK),
+                  "check [alerts] program; see docs/operate/alerts.md",
+                  "alerts have not been delivered since %s: %s", since,
+                  failure != NULL ? failure : "no engine has run the program");
     }
 }

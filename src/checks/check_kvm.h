@@ -1,20 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* check_kvm: the doctor's checks of plain KVM hosts, as docs/install/libvirt.md sets them up. */
+/* check_kvm: the checks of plain KVM hosts, as docs/install/libvirt.md sets them up. */
 
 #include "libvirt/kvm_setup.h"
 #include "checks/checks.h"
 
-/** msk_doctor_kvm_site: the check on the machine of an engine. It includes that machine's own
+/** msk_check_kvm_site: the check on the machine of an engine. It includes that machine's own
  *  setup if it is one of the hosts. */
-void msk_doctor_kvm_site(MskDoctorCheck *self);
+void msk_check_kvm_site(MskCheck *self);
 
-/** msk_doctor_kvm_host: the check of --only host, which needs no database. */
-void msk_doctor_kvm_host(MskDoctorCheck *self);
+/** msk_check_kvm_host: the check of --only host, which needs no database. */
+void msk_check_kvm_host(MskCheck *self);
 
-/** msk_doctor_kvm_setup: libvirt-guests, virtlockd, certificates and services of this machine. */
-void msk_doctor_kvm_setup(const MskKvmSetup *setup, GPtrArray *findings);
+/** msk_check_kvm_setup: libvirt-guests, virtlockd and the services of this machine. */
+void msk_check_kvm_setup(const MskKvmSetup *setup, GPtrArray *findings);
+
+void msk_check_libvirt_certificates(GPtrArray *findings);
+
+/** msk_check_inventory: what the engines have found when they last read the hosts. */
+void msk_check_inventory(MskCheck *self);
 
 /* Instances that would lose some state if they were started on another host. */
 typedef struct {

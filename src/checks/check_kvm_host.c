@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* The doctor's checks of what only a plain KVM host itself can see. */
+/* The checks of what only a plain KVM host itself can see. */
 
-#include "base/datetime.h"
 #include "base/error.h"
 #include "libvirt/libvirt_domain.h"
-#include "net/tls_credentials.h"
 #include "checks/check_kvm.h"
 #include "system/systemd_unit.h"
 
-#define RENEW_US (30 * G_TIME_SPAN_DAY)
-#define PKI      "/etc/pki/libvirt"
+#define PKI "/etc/pki/libvirt"
 
 enum { LIBVIRT_CALLS = 3 };
 
@@ -24,30 +21,32 @@ check_guests(const MskKvmSetup *setup, GPtrArray *findings)
     unsigned n_findings = findings->len;
 
     if (!is_used) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "libvirt-guests",
-                       "set ON_BOOT=ignore and ON_SHUTDOWN=shutdown for it, and run: systemctl "
-                       "enable --now libvirt-guests",
-                       "it is not enabled, so instances are killed when this host shuts down");
+        msk_found(findings, MSK_AS(MSK_FOUND_LIBVIRT_GUESTS),
+                  "set ON_BOOT=ignore and ON_SHUTDOWN=shutdown for it, and run: systemctl "
+                  "enable --now libvirt-guests",
+                  "it is not enabled, so instances are killed when this host shuts down");
         return;
     }
     if (g_strcmp0(setup->on_boot, "start") == 0) {
         g_autofree char *remedy = g_strconcat("set ON_BOOT=ignore in ", setup->guests_path, NULL);
 
-        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "libvirt-guests", remedy,
-                       "with ON_BOOT=start this host also starts instances that were recovered "
-                       "elsewhere while it was down, and both copies write to the same disks");
+        msk_found(
+            findings,
+            MSK_AS(MSK_FOUND_LIBVIRT_GUESTS, .object = "ON_BOOT", .level = MSK_FINDING_PROBLEM),
+            remedy,
+            "with ON_BOOT=start this host also starts instances that were recovered "
+            "elsewhere while it was down, and both copies write to the same disks");
     }
     if (g_strcmp0(setup->on_shutdown, "suspend") == 0) {
         g_autofree char *remedy =
             g_strconcat("set ON_SHUTDOWN=shutdown in ", setup->guests_path, NULL);
 
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "libvirt-guests", remedy,
-                       "with ON_SHUTDOWN=suspend the memory of instances is saved on this host, so "
-                       "they cannot be recovered on another one");
+        msk_found(findings, MSK_AS(MSK_FOUND_LIBVIRT_GUESTS, .object = "ON_SHUTDOWN"), remedy,
+                  "with ON_SHUTDOWN=suspend the memory of instances is saved on this host, so "
+                  "they cannot be recovered on another one");
     }
     if (findings->len == n_findings) {
-        msk_doctor_add(findings, MSK_FINDING_OK, "libvirt-guests", NULL,
-                       "it starts no instance at boot");
+        msk_found_ok(findings, "libvirt-guests", "it starts no instance at boot");
     }
 }
 
@@ -60,61 +59,38 @@ check_locks(const MskKvmSetup *setup, GPtrArray *findings)
                                  "directory on shared storage, and restart libvirtd";
 
     if (setup->qemu_error != NULL) {
-        msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, "virtlockd", NULL,
-                       "not checked: %s; " MSK_ASK_HOSTS, setup->qemu_error->message);
+        msk_found_skipped(findings, "virtlockd", "not checked: %s; " MSK_ASK_HOSTS,
+                          setup->qemu_error->message);
     } else if (g_strcmp0(setup->lock_manager, "sanlock") == 0) {
-        msk_doctor_add(findings, MSK_FINDING_OK, "virtlockd", NULL, "libvirt uses sanlock instead");
+        msk_found_ok(findings, "virtlockd", "libvirt uses sanlock instead");
     } else if (g_strcmp0(setup->lock_manager, "lockd") != 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "virtlockd",
-                       "set lock_manager = \"lockd\" in /etc/libvirt/qemu.conf and a shared "
-                       "file_lockspace_dir in qemu-lockd.conf, and restart libvirtd",
-                       "libvirt does not lock disks, so it may start an instance that runs on "
-                       "another host");
+        msk_found(findings, MSK_AS(MSK_FOUND_DISK_LOCKS),
+                  "set lock_manager = \"lockd\" in /etc/libvirt/qemu.conf and a shared "
+                  "file_lockspace_dir in qemu-lockd.conf, and restart libvirtd",
+                  "libvirt does not lock disks, so it may start an instance that runs on "
+                  "another host");
     } else if (setup->lockspace == NULL) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "virtlockd", remedy,
-                       "it locks the disks themselves, and other hosts do not see a lock on a "
-                       "block device");
+        msk_found(findings, MSK_AS(MSK_FOUND_DISK_LOCKS), remedy,
+                  "it locks the disks themselves, and other hosts do not see a lock on a "
+                  "block device");
     } else if (!msk_kvm_setup_is_shared(setup, setup->lockspace)) {
-        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "virtlockd", remedy,
-                       "%s is not on shared storage, so other hosts do not see its locks",
-                       setup->lockspace);
+        msk_found(findings, MSK_AS(MSK_FOUND_DISK_LOCKS, .level = MSK_FINDING_PROBLEM), remedy,
+                  "%s is not on shared storage, so other hosts do not see its locks",
+                  setup->lockspace);
     } else {
-        msk_doctor_add(findings, MSK_FINDING_OK, "virtlockd", NULL, "it keeps its locks in %s",
-                       setup->lockspace);
+        msk_found_ok(findings, "virtlockd", "it keeps its locks in %s", setup->lockspace);
     }
 }
 
 /* ---- certificates ------------------------------------------------------------------------ */
 
-static void
-check_certificate(const char *path, const char *key_path, GPtrArray *findings)
+void
+msk_check_libvirt_certificates(GPtrArray *findings)
 {
-    const MskTlsFiles files = {.cert_file = path, .key_file = key_path, .priority = "NORMAL"};
-    g_autoptr(GError) error = NULL;
+    static const char users[] = "libvirtd and masakari-engine";
 
-    if (!g_file_test(path, G_FILE_TEST_EXISTS)) {
-        return; /* the check of [libvirt] host_uris shows whether one is needed */
-    }
-    g_autoptr(MskTlsCredentials) credentials = msk_tls_credentials_new(&files, &error);
-
-    if (credentials == NULL) {
-        if (error->code != MSK_ERROR_DENIED) { /* the server's key may be only root's */
-            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "TLS",
-                           "install a certificate and its key, and restart libvirtd", "%s",
-                           error->message);
-        }
-        return;
-    }
-    int64_t left_us = msk_tls_credentials_expiry_us(credentials) - g_get_real_time();
-    g_autofree char *end = msk_datetime_format_sql(msk_tls_credentials_expiry_us(credentials));
-
-    msk_doctor_add(
-        findings,
-        left_us <= 0         ? MSK_FINDING_PROBLEM
-        : left_us < RENEW_US ? MSK_FINDING_WARNING
-                             : MSK_FINDING_OK,
-        "TLS", left_us < RENEW_US ? "renew it, and restart libvirtd and masakari-engine" : NULL,
-        "the certificate in %s %s on %.10s", path, left_us <= 0 ? "expired" : "expires", end);
+    msk_check_certificate(PKI "/servercert.pem", PKI "/private/serverkey.pem", users, findings);
+    msk_check_certificate(PKI "/clientcert.pem", PKI "/private/clientkey.pem", users, findings);
 }
 
 /* ---- services ---------------------------------------------------------------------------- */
@@ -152,31 +128,30 @@ check_services(GPtrArray *findings)
                                               status.is_active ? NULL : services[i].hint, NULL);
 
         if (!status.is_known) {
-            msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, "services", NULL,
-                           "not checked: systemd does not answer");
+            msk_found_skipped(findings, "services", "not checked: systemd does not answer");
             return;
         }
         if (!status.is_active && (status.is_enabled || services[i].is_required)) {
-            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "services", remedy,
-                           "%s is not running, so %s", services[i].unit, services[i].otherwise);
+            msk_found(findings, MSK_AS(MSK_FOUND_SERVICE_STOPPED, .object = services[i].unit),
+                      remedy, "%s is not running, so %s", services[i].unit, services[i].otherwise);
         } else if (status.is_active && !status.is_enabled) {
-            msk_doctor_add(findings, MSK_FINDING_WARNING, "services", remedy,
-                           "%s is not enabled, so it may not run after the next boot",
-                           services[i].unit);
+            msk_found(findings,
+                      MSK_AS(MSK_FOUND_SERVICE_STOPPED, .object = services[i].unit,
+                             .level = MSK_FINDING_WARNING),
+                      remedy, "%s is not enabled, so it may not run after the next boot",
+                      services[i].unit);
         }
     }
     if (findings->len == n_findings) {
-        msk_doctor_add(findings, MSK_FINDING_OK, "services", NULL, "they run, and start at boot");
+        msk_found_ok(findings, "services", "they run, and start at boot");
     }
 }
 
 void
-msk_doctor_kvm_setup(const MskKvmSetup *setup, GPtrArray *findings)
+msk_check_kvm_setup(const MskKvmSetup *setup, GPtrArray *findings)
 {
     check_guests(setup, findings);
     check_locks(setup, findings);
-    check_certificate(PKI "/servercert.pem", PKI "/private/serverkey.pem", findings);
-    check_certificate(PKI "/clientcert.pem", PKI "/private/clientkey.pem", findings);
     check_services(findings);
 }
 
@@ -209,18 +184,20 @@ report_local(const MskLocalState *self, const MskNames *names, const char *what,
              const char *consequence, GPtrArray *findings)
 {
     if (names->n > 0 && self->setup != NULL) {
-        msk_doctor_add(findings, MSK_FINDING_PROBLEM, "disks",
-                       "shut them down, move the directory to shared storage, and mount it at the "
-                       "same path on all hosts",
-                       "these instances do not have their %s on shared storage, so %s: %s", what,
-                       consequence, msk_names_text(names));
+        msk_found(findings, MSK_AS(MSK_FOUND_STATE_NOT_SHARED, .object = what),
+                  "shut them down, move the directory to shared storage, and mount it at the "
+                  "same path on all hosts",
+                  "these instances do not have their %s on shared storage, so %s: %s", what,
+                  consequence, msk_names_text(names));
     } else if (names->n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "disks",
-                       "mount shared storage there on all hosts, and say so with --shared-storage; "
-                       "to check it, " MSK_ASK_HOSTS,
-                       "these instances have their %s in a directory of libvirt that is not on "
-                       "shared storage by default, so %s: %s",
-                       what, consequence, msk_names_text(names));
+        msk_found(findings,
+                  MSK_AS(MSK_FOUND_STATE_NOT_SHARED, .wait = MSK_NEVER_STORED,
+                         .level = MSK_FINDING_WARNING),
+                  "mount shared storage there on all hosts, and say so with --shared-storage; "
+                  "to check it, " MSK_ASK_HOSTS,
+                  "these instances have their %s in a directory of libvirt that is not on "
+                  "shared storage by default, so %s: %s",
+                  what, consequence, msk_names_text(names));
     }
 }
 
@@ -231,8 +208,8 @@ msk_local_state_report(const MskLocalState *self, GPtrArray *findings)
     report_local(self, &self->uefi, "UEFI variables", "they may not boot on another host",
                  findings);
     if (self->tpm.n + self->uefi.n == 0 && self->setup != NULL) {
-        msk_doctor_add(findings, MSK_FINDING_OK, "disks", NULL,
-                       "no instance has TPM state or UEFI variables on local storage");
+        msk_found_ok(findings, "disks",
+                     "no instance has TPM state or UEFI variables on local storage");
     }
 }
 
@@ -246,23 +223,24 @@ msk_local_state_clear(MskLocalState *self)
 /* ---- --only host ------------------------------------------------------------------------- */
 
 void
-msk_doctor_kvm_host(MskDoctorCheck *self)
+msk_check_kvm_host(MskCheck *self)
 {
     /* Half of the time, so that the other findings are not lost when libvirtd hangs. */
-    const MskLibvirtOptions options = {.call_timeout_ms = self->doctor->timeout_s * 500,
+    const MskLibvirtOptions options = {.call_timeout_ms = self->run->timeout_s * 500,
                                        .max_calls_per_host = LIBVIRT_CALLS};
     g_auto(MskKvmSetup) setup = msk_kvm_setup_read();
     g_auto(MskLocalState) local = {.setup = &setup};
     g_autoptr(MskLibvirt) libvirt = msk_libvirt_new(&options);
     g_autoptr(GError) error = NULL;
     g_autoptr(GPtrArray) guests = msk_libvirt_list_guests(
-        libvirt, msk_config_string(self->doctor->config, "libvirt", "connection_uri"), &error);
+        libvirt, msk_config_string(self->run->config, "libvirt", "connection_uri"), &error);
 
-    msk_doctor_kvm_setup(&setup, self->findings);
+    msk_check_kvm_setup(&setup, self->findings);
+    msk_check_libvirt_certificates(self->findings);
     if (guests == NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "libvirt",
-                       "run this as root on a KVM host, and see that its libvirtd runs", "%s",
-                       error->message);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_LIBVIRT_UNREACHABLE),
+                  "run this as root on a KVM host, and see that its libvirtd runs", "%s",
+                  error->message);
         return;
     }
     for (unsigned i = 0; i < guests->len; i++) {

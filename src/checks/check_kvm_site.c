@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* The doctor's checks of several plain KVM hosts together: whether the engine and the database
+/* The checks of several plain KVM hosts together: whether the engine and the database
  * survive a host, and how the engine reaches the hosts. */
 
 #include "base/host_name.h"
@@ -8,7 +8,6 @@
 #include "checks/check_kvm.h"
 #include "store/db/database_url.h"
 #include "store/db/server_nodes.h"
-#include "store/db/store_options.h"
 #include "store/records/kvm_hosts.h"
 #include "store/records/placements.h"
 
@@ -42,17 +41,16 @@ check_engines(MskStore *store, const GPtrArray *hosts, GPtrArray *findings)
             continue;
         }
         if (host == NULL || (only_host != NULL && host != only_host)) {
-            msk_doctor_add(findings, MSK_FINDING_OK, "redundancy", NULL,
-                           "an engine survives the failure of any one host");
+            msk_found_ok(findings, "redundancy", "an engine survives the failure of any one host");
             return;
         }
         only_host = host;
     }
     if (only_host != NULL) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "redundancy",
-                       "run masakari-api and masakari-engine on each host with one Galera cluster, "
-                       "or on a separate machine",
-                       "an engine runs only on host %s, so that host is not recovered", only_host);
+        msk_found(findings, MSK_AS(MSK_FOUND_NO_REDUNDANCY),
+                  "run masakari-api and masakari-engine on each host with one Galera cluster, "
+                  "or on a separate machine",
+                  "an engine runs only on host %s, so that host is not recovered", only_host);
     }
 }
 
@@ -80,15 +78,14 @@ check_database(const MskConfig *config, MskStore *store, const GPtrArray *hosts,
         return;
     }
     if (n_nodes >= NODES_FOR_QUORUM) {
-        msk_doctor_add(findings, MSK_FINDING_OK, "redundancy", NULL,
-                       "the database has %u Galera nodes", n_nodes);
+        msk_found_ok(findings, "redundancy", "the database has %u Galera nodes", n_nodes);
         return;
     }
-    msk_doctor_add(findings, MSK_FINDING_WARNING, "redundancy",
-                   "run MariaDB with Galera on three hosts, or the database on a separate machine",
-                   "the database has %u node%s and stops when host %s fails, so that host is not "
-                   "recovered",
-                   n_nodes, n_nodes == 1 ? "" : "s", host);
+    msk_found(findings, MSK_AS(MSK_FOUND_NO_REDUNDANCY),
+              "run MariaDB with Galera on three hosts, or the database on a separate machine",
+              "the database has %u node%s and stops when host %s fails, so that host is not "
+              "recovered",
+              n_nodes, n_nodes == 1 ? "" : "s", host);
 }
 
 /* ---- libvirt's transport ----------------------------------------------------------------- */
@@ -119,11 +116,11 @@ check_transport(MskConfig *config, const GPtrArray *hosts, GPtrArray *findings)
         }
     }
     if (insecure.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, "TLS",
-                       "give the hosts certificates, and use qemu+tls://HOST/system in [libvirt] "
-                       "host_uris",
-                       "libvirt is reached over plain TCP or with no_verify on %s",
-                       msk_names_text(&insecure));
+        msk_found(findings, MSK_AS(MSK_FOUND_LIBVIRT_INSECURE),
+                  "give the hosts certificates, and use qemu+tls://HOST/system in [libvirt] "
+                  "host_uris",
+                  "libvirt is reached over plain TCP or with no_verify on %s",
+                  msk_names_text(&insecure));
     }
 }
 
@@ -154,63 +151,102 @@ check_local_state(const MskKvmSetup *setup, MskStore *store, const GPtrArray *ho
     msk_local_state_report(&local, findings);
 }
 
-/* The engine may fail where the doctor does not: it is another user, perhaps on another machine. */
-static void
-check_inventory(MskStore *store, GPtrArray *findings)
+void
+msk_check_kvm_site(MskCheck *self)
 {
-    g_auto(MskKvmHosts) all = {0};
+    const MskCheckRun *run = self->run;
+    MskStore *store = run->facts.store;
 
-    if (msk_store_kvm_hosts(store, &all, NULL) != MSK_STORE_DONE) {
-        return; /* as above */
+    if (!msk_check_has(self, run->facts.hosts) || run->facts.hosts->len < 2) {
+        return; /* with one host no instance is ever moved */
     }
-    for (unsigned i = 0; i < all.hosts->len; i++) {
-        const MskKvmHost *host = g_ptr_array_index(all.hosts, i);
-        bool may_be_unreachable = host->is_off || host->is_suspected || !host->is_protected;
+    g_autoptr(GPtrArray) hosts = msk_host_list_names(run->facts.hosts);
+    bool is_a_host = msk_host_name_find(hosts, g_get_host_name()) != NULL;
+    g_auto(MskKvmSetup) setup = is_a_host ? msk_kvm_setup_read() : (MskKvmSetup){0};
 
-        if (host->last.problem != NULL && (host->last.outage == 0 || !may_be_unreachable)) {
-            msk_doctor_add(findings, MSK_FINDING_PROBLEM, "inventory",
-                           "remove that cause; the engine reads the host again every two seconds",
-                           "host %s is not fully protected: %s", host->name, host->last.problem);
+    check_transport(run->config, hosts, self->findings);
+    if (is_a_host) {
+        msk_check_kvm_setup(&setup, self->findings);
+    } else {
+        msk_found_skipped(
+            self->findings, "hosts",
+            "not checked: libvirt-guests, virtlockd, certificates and services; " MSK_ASK_HOSTS);
+    }
+    if (!msk_check_has(self, store)) {
+        return;
+    }
+    check_engines(store, hosts, self->findings);
+    check_database(run->config, store, hosts, self->findings);
+    if (is_a_host || (!run->shared_storage && run->mode != MSK_BY_ENGINE)) {
+        check_local_state(is_a_host ? &setup : NULL, store, run->facts.hosts, self->findings);
+    }
+}
+
+/* ---- the inventory ----------------------------------------------------------------------- */
+
+static void
+judge_reading(const MskCheck *self, const MskKvmHost *host)
+{
+    const MskHostWatch *watched = msk_watch_find(self->run->facts.watch, host->uuid);
+    MskAbout about = {.kind = MSK_FOUND_INVENTORY_INCOMPLETE,
+                      .host = watched != NULL ? watched->host : NULL,
+                      .host_name = host->name,
+                      .subject = "inventory"};
+
+    if (host->last.outage != 0) {
+        if (host->is_off || host->is_suspected || !host->is_protected ||
+            msk_host_is_rebooting(watched)) {
+            return;
+        }
+        if (watched == NULL || !watched->is_heard) {
+            about.kind = MSK_FOUND_HOST_SILENT;
+            msk_found(
+                self->findings, &about, MSK_SILENT_REMEDY,
+                "host %s is silent, and nothing recovers it, so its instances may be down: %s",
+                host->name, host->last.problem);
+            return;
+        }
+    }
+    msk_found(self->findings, &about,
+              "remove that cause; the engine reads the host again every two seconds",
+              "host %s is not fully protected: %s", host->name, host->last.problem);
+}
+
+static void
+check_outside(const MskCheck *self)
+{
+    g_autoptr(GPtrArray) names = msk_host_list_names(self->run->facts.hosts);
+    GHashTableIter iter;
+    void *name = NULL;
+
+    g_hash_table_iter_init(&iter, msk_config_dict(self->run->config, "libvirt", "host_uris"));
+    while (names->len > 0 && g_hash_table_iter_next(&iter, &name, NULL)) {
+        if (msk_host_name_find(names, name) == NULL) {
+            msk_found(self->findings, MSK_AS(MSK_FOUND_HOST_IN_NO_SEGMENT, .host_name = name),
+                      MSK_ADD_HOST_REMEDY,
+                      "no segment has " MSK_HOST " of [libvirt] host_uris, so no instance there is "
+                      "recovered");
         }
     }
 }
 
+/* The engine may fail where doctor does not: it is another user, perhaps on another machine. */
 void
-msk_doctor_kvm_site(MskDoctorCheck *self)
+msk_check_inventory(MskCheck *self)
 {
-    MskConfig *config = self->doctor->config;
+    MskStore *store = self->run->facts.store;
+    g_auto(MskKvmHosts) all = {0};
 
-    if (self->doctor->facts.hosts == NULL) {
+    if (!msk_check_has(self, store) ||
+        !msk_check_read(self, msk_store_kvm_hosts(store, &all, NULL))) {
         return;
     }
-    MskStoreOptions options = msk_store_options(config);
-    g_autoptr(MskStore) store = msk_store_open(&options, NULL);
+    for (unsigned i = 0; i < all.hosts->len; i++) {
+        const MskKvmHost *host = g_ptr_array_index(all.hosts, i);
 
-    if (store != NULL) {
-        check_inventory(store, self->findings);
+        if (host->last.problem != NULL) {
+            judge_reading(self, host);
+        }
     }
-    if (self->doctor->facts.hosts->len < 2) {
-        return; /* no instance is ever moved */
-    }
-    g_autoptr(GPtrArray) hosts = msk_host_list_names(self->doctor->facts.hosts);
-    bool is_a_host = msk_host_name_find(hosts, g_get_host_name()) != NULL;
-    g_auto(MskKvmSetup) setup = is_a_host ? msk_kvm_setup_read() : (MskKvmSetup){0};
-
-    check_transport(config, hosts, self->findings);
-    if (is_a_host) {
-        msk_doctor_kvm_setup(&setup, self->findings);
-    } else {
-        msk_doctor_add(
-            self->findings, MSK_FINDING_NOT_CHECKED, "hosts", NULL,
-            "not checked: libvirt-guests, virtlockd, certificates and services; " MSK_ASK_HOSTS);
-    }
-    if (store == NULL) {
-        return; /* the check of the database reports that */
-    }
-    check_engines(store, hosts, self->findings);
-    check_database(config, store, hosts, self->findings);
-    if (is_a_host || !self->doctor->shared_storage) {
-        check_local_state(is_a_host ? &setup : NULL, store, self->doctor->facts.hosts,
-                          self->findings);
-    }
+    check_outside(self);
 }

@@ -56,20 +56,20 @@ load_config(const GArray *places, GError **error)
 /* ---- the host monitor -------------------------------------------------------------------- */
 
 static void
-report_unusable(MskDoctorCheck *self, const GError *error)
+report_unusable(MskCheck *self, const GError *error)
 {
     if (error->code == MSK_ERROR_DENIED) {
-        msk_doctor_add(self->findings, MSK_FINDING_NOT_CHECKED, SUBJECT, NULL,
-                       "not checked: %s; run doctor as root to check that file", error->message);
+        msk_found_skipped(self->findings, SUBJECT,
+                          "not checked: %s; run doctor as root to check that file", error->message);
         return;
     }
-    msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, SUBJECT,
-                   "correct that file; masakari-hostmonitor does not start again until you do",
-                   "%s", error->message);
+    msk_found(self->findings, MSK_AS(MSK_FOUND_MONITOR_SETUP),
+              "correct that file; masakari-hostmonitor does not start again until you do", "%s",
+              error->message);
 }
 
 static void
-check_matrix(MskDoctorCheck *self, const MskConfig *config)
+check_matrix(MskCheck *self, const MskConfig *config)
 {
     const char *path = msk_config_string(config, "consul", "matrix_config_file");
     g_autoptr(GError) error = NULL;
@@ -80,14 +80,14 @@ check_matrix(MskDoctorCheck *self, const MskConfig *config)
         return;
     }
     if (msk_health_matrix_load(path, &matrix, &error)) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, SUBJECT, NULL, "%s is valid", path);
+        msk_found_ok(self->findings, SUBJECT, "%s is valid", path);
     } else {
         report_unusable(self, error);
     }
 }
 
 void
-msk_doctor_host_monitor(MskDoctorCheck *self)
+msk_check_host_monitor(MskCheck *self)
 {
     g_autoptr(GArray) places = msk_program_places(NULL, "masakarimonitors", "masakari-hostmonitor");
 
@@ -107,50 +107,55 @@ msk_doctor_host_monitor(MskDoctorCheck *self)
 /* ---- the instance monitor ---------------------------------------------------------------- */
 
 static void
-check_restrictions(MskDoctorCheck *self, const MskConfig *config)
+check_restrictions(MskCheck *self, const MskConfig *config)
 {
     g_auto(MskRestrictions) found = {0};
     g_autoptr(GError) error = NULL;
 
     if (!msk_restrictions_find(msk_config_string(config, "libvirt", "connection_uri"), &found,
                                &error)) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, self->subject,
-                       "run doctor as the monitor's user, and check [libvirt] connection_uri", "%s",
-                       error->message);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_MONITOR_SETUP, .subject = self->type->subject),
+                  "run doctor as the monitor's user, and check [libvirt] connection_uri", "%s",
+                  error->message);
     } else if (!found.is_complete) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, self->subject,
-                       "run doctor again while an instance runs on this host",
-                       "not checked: whether it can see the instances' disks");
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = self->type->subject),
+                  "run doctor again while an instance runs on this host",
+                  "not checked: whether it can see the instances' disks");
     } else if (found.of[MSK_RESTRICTED_DISKS].text == NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, self->subject, NULL,
-                       "no image file of a running instance is hidden from it");
+        msk_found_ok(self->findings, self->type->subject,
+                     "no image file of a running instance is hidden from it");
     }
     for (size_t i = 0; i < MSK_N_RESTRICTIONS; i++) {
         const MskRestriction *one = &found.of[i];
 
-        if (one->text != NULL) {
-            msk_doctor_add(self->findings,
-                           one->remedy != NULL ? MSK_FINDING_WARNING : MSK_FINDING_OK,
-                           self->subject, one->remedy, "%s", one->text);
+        if (one->text != NULL && one->remedy == NULL) {
+            msk_found_ok(self->findings, self->type->subject, "%s", one->text);
+        } else if (one->text != NULL) {
+            msk_found(self->findings,
+                      MSK_AS(MSK_FOUND_MONITOR_SETUP, .subject = self->type->subject,
+                             .level = MSK_FINDING_WARNING),
+                      one->remedy, "%s", one->text);
         }
     }
 }
 
 static void
-check_state_path(MskDoctorCheck *self, const MskConfig *config, const char *loss)
+check_state_path(MskCheck *self, MskFindingKind kind, const MskConfig *config, const char *loss)
 {
     const char *path = msk_config_string(config, "DEFAULT", "state_path");
 
     if (access(path, W_OK) < 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, self->subject,
-                       "mount a volume there that the program's user can write to",
-                       "[DEFAULT] state_path %s is not writable (%s), so %s", path,
-                       g_strerror(errno), loss);
+        msk_found(self->findings,
+                  MSK_AS(kind, .subject = self->type->subject, .level = MSK_FINDING_WARNING),
+                  "mount a volume there that the program's user can write to",
+                  "[DEFAULT] state_path %s is not writable (%s), so %s", path, g_strerror(errno),
+                  loss);
     }
 }
 
 void
-msk_doctor_instance_monitor(MskDoctorCheck *self)
+msk_check_instance_monitor(MskCheck *self)
 {
     g_autoptr(GArray) places =
         msk_program_places(NULL, "masakarimonitors", "masakari-instancemonitor");
@@ -158,29 +163,28 @@ msk_doctor_instance_monitor(MskDoctorCheck *self)
     g_autoptr(MskConfig) config = load_config(places, &error);
 
     if (config == NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, self->subject,
-                       "correct that file, or run doctor as the monitor's user", "%s",
-                       error->message);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_MONITOR_SETUP, .subject = self->type->subject),
+                  "correct that file, or run doctor as the monitor's user", "%s", error->message);
         return;
     }
     check_restrictions(self, config);
-    check_state_path(self, config,
+    check_state_path(self, MSK_FOUND_MONITOR_SETUP, config,
                      "it forgets which instances ran, and none is started after a reboot");
 }
 
 /* ---- the engine's container -------------------------------------------------------------- */
 
 void
-msk_doctor_container(MskDoctorCheck *self)
+msk_check_container(MskCheck *self)
 {
-    msk_doctor_add(self->findings, MSK_FINDING_NOT_CHECKED, self->subject, NULL,
-                   "not checked: what their containers hide from the instance monitors; run "
-                   "masakari-status doctor --only instancemonitor in each of them");
-    if (msk_service_node_is_unknown(self->doctor->config)) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, self->subject, MSK_UNKNOWN_NODE_REMEDY,
-                       MSK_UNKNOWN_NODE);
+    msk_found_skipped(self->findings, self->type->subject,
+                      "not checked: what their containers hide from the instance monitors; run "
+                      "masakari-status doctor --only instancemonitor in each of them");
+    if (msk_service_node_is_unknown(self->run->config)) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CONTAINER_SETUP), MSK_UNKNOWN_NODE_REMEDY,
+                  MSK_UNKNOWN_NODE);
     }
     check_state_path(
-        self, self->doctor->config,
+        self, MSK_FOUND_CONTAINER_SETUP, self->run->config,
         "an engine that crashes resumes its recoveries only when its lease has expired");
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* What the doctor asks of others: the database, the broker, Keystone, Nova and libvirt. */
+/* The checks that query other services: the database, the broker, Keystone, Nova and libvirt. */
 
 #include "api/authenticate.h"
 #include "base/error.h"
@@ -26,7 +26,7 @@
 /* ---- database ---------------------------------------------------------------------------- */
 
 static void
-tell_of_engines(MskDoctorCheck *self, const GPtrArray *engines)
+tell_of_engines(MskCheck *self, const GPtrArray *engines)
 {
     unsigned n = 0;
 
@@ -36,22 +36,20 @@ tell_of_engines(MskDoctorCheck *self, const GPtrArray *engines)
         n += engine->stamp != 0 && engine->lease_left_ms > 0 ? 1 : 0;
     }
     if (n == 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "engine",
-                       "start masakari-engine: systemctl start masakari-engine",
-                       "no engine runs, so nothing is recovered");
+        msk_found_no_engine(self->findings);
     } else {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "engine", NULL, "%u run%s", n,
-                       n == 1 ? "s" : "");
+        msk_found_ok(self->findings, "engine", "%u run%s", n, n == 1 ? "s" : "");
     }
 }
 
 /* Before a cloud moves here: its segments and hosts can be looked at already. */
 static void
-look_at_pythons(MskDoctorCheck *self, MskStoreOptions *options, const char *missing)
+look_at_pythons(MskCheck *self, MskStoreOptions *options, const char *missing)
 {
     g_autoptr(GError) error = NULL;
     g_autoptr(MskStore) store = NULL;
 
+    self->is_incomplete = true;
     options->of_python = true;
     store = msk_store_open(options, &error);
     if (store == NULL ||
@@ -59,60 +57,115 @@ look_at_pythons(MskDoctorCheck *self, MskStoreOptions *options, const char *miss
                                &error) != MSK_STORE_DONE ||
         msk_store_host_list(store, &MSK_HOST_FILTER_ANY, NULL, &self->facts.hosts, &error) !=
             MSK_STORE_DONE) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "database",
-                       "start it, or correct [database] connection", "%s", missing);
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_DATABASE_UNREACHABLE, .lapse = MSK_LAPSE_NO_RECOVERY),
+                  "start it, or correct [database] connection", "%s", missing);
         return;
     }
-    msk_doctor_add(self->findings, MSK_FINDING_WARNING, "database",
-                   "do so before a program of this release starts",
-                   "segments and hosts can be read, but %s", missing);
+    msk_found(self->findings, MSK_AS(MSK_FOUND_DATABASE_OUTDATED),
+              "do so before a program of this release starts",
+              "segments and hosts can be read, but %s", missing);
+}
+
+/* Returns: whether @ret has all that the database should have. */
+static bool
+read_facts(MskStore *store, MskCheckMode mode, MskFacts *ret, GError **error)
+{
+    g_auto(MskHostOverview) overview = {0};
+
+    if (msk_store_segment_list(store, &MSK_SEGMENT_FILTER_ANY, NULL, &ret->segments, error) !=
+            MSK_STORE_DONE ||
+        msk_store_host_overview(store, &overview, error) != MSK_STORE_DONE ||
+        (mode == MSK_BY_DOCTOR &&
+         (msk_store_findings(store, &ret->stored, error) != MSK_STORE_DONE ||
+          msk_store_acknowledgements(store, &ret->acknowledgements, error) != MSK_STORE_DONE)) ||
+        msk_store_host_list(store, &MSK_HOST_FILTER_ANY, NULL, &ret->hosts, error) !=
+            MSK_STORE_DONE) {
+        return false;
+    }
+    ret->store = store;
+    ret->troubled = g_hash_table_new(g_str_hash, g_str_equal);
+    for (unsigned i = 0; i < overview.troubled->len; i++) {
+        MskHostRecord *record = g_ptr_array_index(overview.troubled, i);
+
+        g_hash_table_insert(ret->troubled, record->host->uuid, record);
+    }
+    ret->overview = g_memdup2(&overview, sizeof overview);
+    overview = (MskHostOverview){0};
+    return true;
 }
 
 void
-msk_doctor_database(MskDoctorCheck *self)
+msk_check_database(MskCheck *self)
 {
-    MskStoreOptions options = msk_store_options(self->doctor->config);
+    const MskCheckRun *run = self->run;
     g_autoptr(GError) error = NULL;
-    g_autoptr(MskStore) store = msk_store_open(&options, &error);
+    MskStore *store = msk_check_session_store(run->session, run->config, &error);
     g_autoptr(GPtrArray) engines = NULL;
 
     if (g_error_matches(error, MSK_ERROR, MSK_ERROR_CONFLICT)) {
+        MskStoreOptions options = msk_store_options(run->config);
+
         look_at_pythons(self, &options, error->message);
         return;
     }
-    if (store == NULL ||
-        msk_store_segment_list(store, &MSK_SEGMENT_FILTER_ANY, NULL, &self->facts.segments,
-                               &error) != MSK_STORE_DONE ||
-        msk_store_host_list(store, &MSK_HOST_FILTER_ANY, NULL, &self->facts.hosts, &error) !=
-            MSK_STORE_DONE ||
-        msk_store_engine_list(store, &engines, &error) != MSK_STORE_DONE) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "database",
-                       "start it, or correct [database] connection", "%s", error->message);
+    if (store == NULL || msk_store_engine_list(store, &engines, &error) != MSK_STORE_DONE ||
+        !read_facts(store, run->mode, &self->facts, &error)) {
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_DATABASE_UNREACHABLE, .lapse = MSK_LAPSE_NO_RECOVERY),
+                  "start it, or correct [database] connection", "%s", error->message);
         return;
     }
-    msk_doctor_add(self->findings, MSK_FINDING_OK, "database", NULL, "it answers");
+    if (!msk_store_check_writable(store, &error)) {
+        self->facts.is_read_only = true;
+        msk_found(self->findings, MSK_AS(MSK_FOUND_DATABASE_UNWRITABLE),
+                  "remove that cause; the API and the engines then go on by themselves",
+                  "it cannot be written, so nothing is recovered: %s", error->message);
+        msk_found_skipped(self->findings, "engine",
+                          "not checked: whether one runs, as none can renew its lease");
+        return;
+    }
+    msk_found_ok(self->findings, "database", "it answers");
     tell_of_engines(self, engines);
-    msk_doctor_recoveries(store, &self->facts, self->findings);
+}
+
+/* An engine's open connections outlast a change of the password. */
+void
+msk_check_database_login(MskCheck *self)
+{
+    MskStoreOptions options = msk_store_options(self->run->config);
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskStore) store = msk_store_open(&options, &error);
+
+    if (store == NULL || !msk_store_ping(store, &error)) {
+        msk_found(self->findings,
+                  MSK_AS(error->code == MSK_ERROR_INVALID ? MSK_FOUND_PASSWORD_REFUSED
+                                                          : MSK_FOUND_DATABASE_UNREACHABLE,
+                         .object = "database", .subject = "database"),
+                  "correct [database] connection, and restart masakari-engine and masakari-api",
+                  "a new connection to the database fails: %s", error->message);
+    }
 }
 
 /* ---- broker ------------------------------------------------------------------------------ */
 
 void
-msk_doctor_broker(MskDoctorCheck *self)
+msk_check_broker(MskCheck *self)
 {
     g_autoptr(GError) error = NULL;
-    g_autoptr(MskBusSettings) settings = msk_bus_settings_new(self->doctor->config, NULL, &error);
+    g_autoptr(MskBusSettings) settings = msk_bus_settings_new(self->run->config, NULL, &error);
     g_auto(MskNames) away = {0};
+    bool is_refused = false;
     unsigned n = settings != NULL ? MAX(settings->url->hosts->len, 1) : 0;
 
     if (settings == NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "broker",
-                       "correct [DEFAULT] transport_url", "%s", error->message);
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_CONFIG_INVALID, .subject = "broker", .object = "transport_url"),
+                  "correct [DEFAULT] transport_url", "%s", error->message);
         return;
     }
     if (settings->local) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "broker", NULL,
-                       "none is needed with this transport_url");
+        msk_found_ok(self->findings, "broker", "none is needed with this transport_url");
         return;
     }
     for (unsigned i = 0; i < n; i++) {
@@ -121,14 +174,19 @@ msk_doctor_broker(MskDoctorCheck *self)
 
         if (amqp == NULL) {
             msk_names_add(&away, "%s", why->message);
+            is_refused = is_refused || why->code == MSK_ERROR_DENIED;
         }
     }
     if (away.n == 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "broker", NULL, "%u of %u answer", n, n);
+        msk_found_ok(self->findings, "broker", "%u of %u answer", n, n);
     } else {
-        msk_doctor_add(self->findings, away.n == n ? MSK_FINDING_PROBLEM : MSK_FINDING_WARNING,
-                       "broker", "start it, or correct [DEFAULT] transport_url",
-                       "%u of %u cannot be used: %s", away.n, n, msk_names_text(&away));
+        msk_found(self->findings,
+                  MSK_AS(is_refused ? MSK_FOUND_PASSWORD_REFUSED : MSK_FOUND_BROKER_UNREACHABLE,
+                         .object = "broker",
+                         .level = away.n == n ? MSK_FINDING_PROBLEM : MSK_FINDING_WARNING,
+                         .subject = "broker"),
+                  "start it, or correct [DEFAULT] transport_url", "%u of %u cannot be used: %s",
+                  away.n, n, msk_names_text(&away));
     }
 }
 
@@ -143,40 +201,41 @@ listens_on_loopback(const MskConfig *config)
 }
 
 static void
-report_noauth(MskDoctorCheck *self)
+report_noauth(MskCheck *self)
 {
-    if (self->doctor->site->may_serve_locally && listens_on_loopback(self->doctor->config)) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "Keystone", NULL,
-                       "none is needed, as the API listens only on this machine");
+    if (self->run->site->may_serve_locally && listens_on_loopback(self->run->config)) {
+        msk_found_ok(self->findings, "Keystone",
+                     "none is needed, as the API listens only on this machine");
     } else {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, "Keystone",
-                       self->doctor->site->noauth_remedy,
-                       "every client of the API is an administrator, as auth_strategy is noauth2");
+        msk_found(self->findings, MSK_AS(MSK_FOUND_API_UNAUTHENTICATED),
+                  self->run->site->noauth_remedy,
+                  "every client of the API is an administrator, as auth_strategy is noauth2");
     }
 }
 
 void
-msk_doctor_keystone(MskDoctorCheck *self)
+msk_check_keystone(MskCheck *self)
 {
-    int64_t until_us = g_get_monotonic_time() + (int64_t) self->doctor->timeout_s * G_USEC_PER_SEC;
+    int64_t until_us = g_get_monotonic_time() + (int64_t) self->run->timeout_s * G_USEC_PER_SEC;
     g_autoptr(GError) error = NULL;
 
-    if (strcmp(msk_config_string(self->doctor->config, "DEFAULT", "auth_strategy"), "noauth2") ==
-        0) {
+    if (strcmp(msk_config_string(self->run->config, "DEFAULT", "auth_strategy"), "noauth2") == 0) {
         report_noauth(self);
         return;
     }
-    g_autoptr(MskKeystoneSession) session = msk_api_auth_session(self->doctor->config, &error);
+    g_autoptr(MskKeystoneSession) session = msk_api_auth_session(self->run->config, &error);
     g_autoptr(MskKeystoneToken) token =
         session != NULL ? msk_keystone_session_token(session, until_us, &error) : NULL;
 
     if (token == NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Keystone",
-                       "correct [keystone_authtoken], without which the API refuses everybody",
-                       "%s", error->message);
+        msk_found(self->findings,
+                  MSK_AS(error->code == MSK_ERROR_DENIED ? MSK_FOUND_PASSWORD_REFUSED
+                                                         : MSK_FOUND_KEYSTONE_UNREACHABLE,
+                         .object = "keystone_authtoken"),
+                  "correct [keystone_authtoken], without which the API refuses everybody", "%s",
+                  error->message);
     } else {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "Keystone", NULL,
-                       "it takes the account of [keystone_authtoken]");
+        msk_found_ok(self->findings, "Keystone", "it takes the account of [keystone_authtoken]");
     }
 }
 
@@ -203,16 +262,16 @@ read_services(MskNovaLink *nova, MskComputeCall *call, GError **error)
 
 /* Leaves only the nova-compute of each host in the facts. */
 static void
-check_control_services(MskDoctorCheck *self)
+check_control_services(MskCheck *self)
 {
     static const char *const binaries[] = {MSK_NOVA_CONDUCTOR, MSK_NOVA_SCHEDULER};
     GPtrArray *services = self->facts.services;
 
     for (size_t i = 0; i < G_N_ELEMENTS(binaries); i++) {
         if (msk_services_are_down(services, binaries[i])) {
-            msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova",
-                           "start it, and check: openstack compute service list",
-                           "every %s is down, so evacuations wait", binaries[i]);
+            msk_found(self->findings, MSK_AS(MSK_FOUND_NOVA_SERVICE_DOWN, .object = binaries[i]),
+                      "start it, and check: openstack compute service list",
+                      "every %s is down, so evacuations wait", binaries[i]);
         }
     }
     self->facts.may_have_cells = msk_services_count(services, MSK_NOVA_CONDUCTOR) != 1;
@@ -225,18 +284,72 @@ check_control_services(MskDoctorCheck *self)
     }
 }
 
+static void
+report_login(MskCheck *self, const GError *error)
+{
+    msk_found(
+        self->findings,
+        MSK_AS(MSK_FOUND_PASSWORD_REFUSED, .object = "os_privileged_user", .subject = "Nova",
+               .lapse = MSK_LAPSE_NO_RECOVERY),
+        "correct [DEFAULT] os_privileged_user_*, and restart masakari-engine and masakari-api",
+        "%s", error->message);
+}
+
+/* A token outlasts a change of the password, unless Keystone revokes it. */
 void
-msk_doctor_nova(MskDoctorCheck *self)
+msk_check_nova_login(MskCheck *self)
 {
     g_autoptr(GError) error = NULL;
-    g_autoptr(MskNovaLink) nova = msk_nova_link_new(self->doctor->config, &error);
+    g_autoptr(MskNovaLink) nova = msk_nova_link_new(self->run->config, &error);
+    g_autoptr(MskKeystoneToken) token = nova != NULL ? msk_nova_link_token(nova, &error) : NULL;
+
+    if (token == NULL && error->code == MSK_ERROR_DENIED) {
+        report_login(self, error);
+    } else if (token == NULL) {
+        self->is_incomplete = true;
+        msk_found(
+            self->findings, MSK_AS(MSK_FOUND_KEYSTONE_UNREACHABLE, .object = "os_privileged_user"),
+            "check Keystone, and [DEFAULT] os_privileged_user_auth_url", "%s", error->message);
+    }
+}
+
+static void
+check_novas_clock(MskCheck *self, MskNovaLink *nova)
+{
+    int64_t ahead_us = 0;
+
+    if (!msk_nova_link_clock(nova, &ahead_us)) {
+        return;
+    }
+    /* Its answers have whole seconds. */
+    g_autofree char *offset =
+        msk_clock_offset_text(ahead_us - CLAMP(ahead_us, -G_TIME_SPAN_SECOND, G_TIME_SPAN_SECOND));
+
+    if (offset != NULL) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CLOCK_OFFSET, .object = "Nova"),
+                  MSK_CLOCK_REMEDY, "the clock of Nova's API is %s that of %s", offset,
+                  msk_config_string(self->run->config, "DEFAULT", "host"));
+    }
+}
+
+void
+msk_check_nova(MskCheck *self)
+{
+    const MskCheckRun *run = self->run;
+    g_autoptr(GError) error = NULL;
+    MskNovaLink *nova = msk_check_session_nova(run->session, run->config, &error);
     MskComputeCall call = {0};
 
-    if (nova == NULL || (self->facts.services = read_services(nova, &call, &error)) == NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "Nova", MSK_DOCTOR_NOVA_REMEDY, "%s",
-                       error->message);
-    } else {
+    if (nova != NULL && (self->facts.services = read_services(nova, &call, &error)) != NULL) {
         check_control_services(self);
+        check_novas_clock(self, nova);
+    } else if (error->code != MSK_ERROR_DENIED || call.status != 0) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_NOVA_UNREACHABLE), MSK_NOVA_REMEDY, "%s",
+                  error->message);
+    } else if (run->mode == MSK_BY_ENGINE) {
+        self->is_incomplete = true; /* msk_check_nova_login() reports Keystone's refusal */
+    } else {
+        report_login(self, error);
     }
     self->facts.nova_answers = self->facts.services != NULL || call.status == FORBIDDEN;
 }
@@ -244,16 +357,17 @@ msk_doctor_nova(MskDoctorCheck *self)
 /* ---- libvirt ----------------------------------------------------------------------------- */
 
 void
-msk_doctor_libvirt(MskDoctorCheck *self)
+msk_check_libvirt(MskCheck *self)
 {
-    const GPtrArray *hosts = self->doctor->facts.hosts;
+    const GPtrArray *hosts = self->run->facts.hosts;
     g_autoptr(GError) error = NULL;
-    g_autoptr(MskCompute) compute = msk_compute_new(self->doctor->config, &error);
+    g_autoptr(MskCompute) compute = msk_compute_new(self->run->config, &error);
     unsigned n_good = 0;
 
     if (compute == NULL) {
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "libvirt", "correct the option", "%s",
-                       error->message);
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_CONFIG_INVALID, .subject = "libvirt", .object = "libvirt"),
+                  "correct the option", "%s", error->message);
         return;
     }
     for (unsigned i = 0; hosts != NULL && i < hosts->len; i++) {
@@ -261,19 +375,18 @@ msk_doctor_libvirt(MskDoctorCheck *self)
         g_autoptr(GError) why = NULL;
 
         if (!msk_compute_find_host(compute, NULL, host->name, &why)) {
-            msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "names",
-                           "give it the name that [libvirt] host_uris has, or add it there", "%s",
-                           why->message);
+            msk_found(self->findings, MSK_AS(MSK_FOUND_HOST_NAME_UNKNOWN, .host = host),
+                      "give it the name that [libvirt] host_uris has, or add it there", "%s",
+                      why->message);
         } else if (msk_compute_get_node(compute, NULL, host->name, &(MskNode){0}, &why)) {
             n_good++;
         } else if (!host->on_maintenance) {
-            msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, "libvirt",
-                           "see that its libvirtd runs, and that [libvirt] host_uris leads to it",
-                           "host %s: %s", host->name, why->message);
+            msk_found(self->findings, MSK_AS(MSK_FOUND_LIBVIRT_UNREACHABLE, .host = host),
+                      "see that its libvirtd runs, and that [libvirt] host_uris leads to it",
+                      "host %s: %s", host->name, why->message);
         }
     }
     if (n_good > 0) {
-        msk_doctor_add(self->findings, MSK_FINDING_OK, "libvirt", NULL, "%u of %u hosts answer",
-                       n_good, hosts->len);
+        msk_found_ok(self->findings, "libvirt", "%u of %u hosts answer", n_good, hosts->len);
     }
 }

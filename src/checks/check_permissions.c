@@ -4,7 +4,7 @@
  * Tries the calls to Nova that the engine needs (openstack/nova_compute.c) with the engine's
  * account, and names those that Nova's policy refuses.
  *
- * doctor must never change a cloud. A call that changes something is sent only in a form that
+ * A check must never change a cloud. A call that changes something is sent only in a form that
  * passes Nova's policy check and is then certain to be rejected, whatever else happens in the cloud
  * at that moment. Stop, start, pause, lock and reset of the state have no such form: Nova looks
  * the instance up before it checks the policy, and afterwards rejects them at most for the
@@ -248,7 +248,7 @@ typedef struct {
 
 /* Not changed while trials run side by side. */
 typedef struct {
-    const MskDoctor *doctor;
+    const MskCheckRun *run;
     MskNovaLink *nova;
     unsigned minor;
     const MskKeystoneToken *token;
@@ -306,7 +306,7 @@ static void
 send_trial(Trial *self, const Context *context, const char *path, unsigned minor)
 {
     const Probe *probe = self->probe;
-    int64_t half_of_check_us = (int64_t) context->doctor->timeout_s * G_USEC_PER_SEC / 2;
+    int64_t half_of_check_us = (int64_t) context->run->timeout_s * G_USEC_PER_SEC / 2;
     g_autofree char *what = g_strconcat("call ", probe->call, NULL);
     const MskNovaRequest request = {.what = what,
                                     .method = probe->method != NULL ? probe->method : "GET",
@@ -359,7 +359,7 @@ run_trial(void *trial, void *data)
 static bool
 is_needed(const Context *context, const Probe *probe)
 {
-    const MskEngineSettings *engine = context->doctor->engine;
+    const MskEngineSettings *engine = context->run->engine;
 
     if (probe->need == NEEDS_OLD_NOVA) {
         return context->minor < MSK_NOVA_DOWN_CELLS;
@@ -377,9 +377,9 @@ text_of(const json_t *object, const char *name)
 
 /* @host: (nullable) */
 static bool
-is_known_to_be_down(const MskDoctor *doctor, const char *host)
+is_known_to_be_down(const MskCheckRun *run, const char *host)
 {
-    const GPtrArray *services = doctor->facts.services;
+    const GPtrArray *services = run->facts.services;
 
     for (unsigned i = 0; services != NULL && i < services->len; i++) {
         const MskComputeService *service = g_ptr_array_index(services, i);
@@ -393,13 +393,13 @@ is_known_to_be_down(const MskDoctor *doctor, const char *host)
 
 /* Diagnostics of any other instance would add a fault to its record, or take a minute. */
 static bool
-is_running(const MskDoctor *doctor, const json_t *server)
+is_running(const MskCheckRun *run, const json_t *server)
 {
     return g_strcmp0(text_of(server, "OS-EXT-STS:vm_state"), "active") == 0 &&
            text_of(server, "OS-EXT-STS:task_state") == NULL &&
            json_integer_value(json_object_get(server, "OS-EXT-STS:power_state")) ==
                MSK_POWER_RUNNING &&
-           !is_known_to_be_down(doctor, text_of(server, "OS-EXT-SRV-ATTR:host"));
+           !is_known_to_be_down(run, text_of(server, "OS-EXT-SRV-ATTR:host"));
 }
 
 /* An instance of the account's own project proves the least: most rules allow their owner. */
@@ -412,7 +412,7 @@ choose_instance(Context *context, const json_t *answer)
     g_clear_pointer(&context->instance, g_free);
     for (size_t i = 0; i < json_array_size(servers); i++) {
         const json_t *server = json_array_get(servers, i);
-        bool runs = is_running(context->doctor, server);
+        bool runs = is_running(context->run, server);
         bool is_foreign = g_strcmp0(text_of(server, "tenant_id"), context->token->project.id) != 0;
         int rank = (runs ? 2 : 0) + (is_foreign ? 1 : 0);
 
@@ -472,6 +472,13 @@ remedy_for(const char *rule)
                            rule);
 }
 
+static MskLapse
+lapse_of(const Probe *probe, MskFindingLevel level)
+{
+    return level == MSK_FINDING_PROBLEM && probe->need != NEEDS_AGGREGATES ? MSK_LAPSE_NO_RECOVERY
+                                                                           : MSK_LAPSE_NONE;
+}
+
 /* Returns: whether the answer has all that the engine needs. */
 static bool
 check_detail(const Trial *self, GPtrArray *findings)
@@ -483,8 +490,10 @@ check_detail(const Trial *self, GPtrArray *findings)
     }
     g_autofree char *remedy = remedy_for(detail->rule);
 
-    msk_doctor_add(findings, detail->level, SUBJECT, remedy, "Nova %s in %s, so %s", detail->what,
-                   self->probe->call, detail->consequence);
+    msk_found(findings,
+              MSK_AS(MSK_FOUND_PERMISSION_MISSING, .object = detail->rule, .level = detail->level,
+                     .lapse = lapse_of(self->probe, detail->level)),
+              remedy, "Nova %s in %s, so %s", detail->what, self->probe->call, detail->consequence);
     return false;
 }
 
@@ -496,18 +505,23 @@ report_error(const Trial *self, GPtrArray *findings)
     if (self->outcome == REFUSED) {
         g_autofree char *remedy = remedy_for(probe->rule);
 
-        msk_doctor_add(findings, probe->level, SUBJECT, remedy, "Nova refuses %s (%u), so %s",
-                       probe->call, self->status, probe->consequence);
+        msk_found(findings,
+                  MSK_AS(MSK_FOUND_PERMISSION_MISSING, .object = probe->call, .level = probe->level,
+                         .lapse = lapse_of(probe, probe->level)),
+                  remedy, "Nova refuses %s (%u), so %s", probe->call, self->status,
+                  probe->consequence);
     } else if (self->outcome == UNSUPPORTED) {
-        msk_doctor_add(findings, probe->level, SUBJECT,
-                       "none, unless you can use a Nova driver that has this call, such as libvirt",
-                       "Nova does not implement %s (501), so %s", probe->call, probe->consequence);
+        msk_found(findings,
+                  MSK_AS(MSK_FOUND_PERMISSION_MISSING, .object = probe->call, .level = probe->level,
+                         .lapse = lapse_of(probe, probe->level)),
+                  "none, unless you can use a Nova driver that has this call, such as libvirt",
+                  "Nova does not implement %s (501), so %s", probe->call, probe->consequence);
     } else {
-        msk_doctor_add(findings, MSK_FINDING_WARNING, SUBJECT,
-                       probe->need == NEEDS_RUNNING_INSTANCE
-                           ? "check nova-compute and libvirtd on the hosts, and run doctor again"
-                           : "check nova-api, and run doctor again",
-                       "one permission is not checked: %s", self->error->message);
+        msk_found(findings, MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = SUBJECT),
+                  probe->need == NEEDS_RUNNING_INSTANCE
+                      ? "check nova-compute and libvirtd on the hosts, and run doctor again"
+                      : "check nova-api, and run doctor again",
+                  "one permission is not checked: %s", self->error->message);
     }
 }
 
@@ -533,28 +547,32 @@ report_trials(const GPtrArray *trials, GPtrArray *findings)
         }
     }
     if (n_allowed > 0) {
-        msk_doctor_add(findings, MSK_FINDING_OK, SUBJECT, NULL,
-                       "Nova allows %u of the %u calls that were tried", n_allowed, n_tried);
+        msk_found_ok(findings, SUBJECT, "Nova allows %u of the %u calls that were tried", n_allowed,
+                     n_tried);
     }
     if (not_tried.n > 0) {
-        msk_doctor_add(findings, MSK_FINDING_NOT_CHECKED, SUBJECT, NULL,
-                       "not tried, for lack of a running instance to try them on: %s",
-                       msk_names_text(&not_tried));
+        msk_found_skipped(findings, SUBJECT,
+                          "not tried, for lack of a running instance to try them on: %s",
+                          msk_names_text(&not_tried));
     }
 }
 
 void
-msk_doctor_permissions(MskDoctorCheck *self)
+msk_check_permissions(MskCheck *self)
 {
+    if (!self->run->facts.nova_answers) {
+        self->is_incomplete = true;
+        return;
+    }
     g_autoptr(GError) error = NULL;
-    g_autoptr(MskNovaLink) nova = msk_nova_link_new(self->doctor->config, &error);
+    g_autoptr(MskNovaLink) nova = msk_nova_link_new(self->run->config, &error);
     g_autoptr(MskKeystoneToken) token = nova != NULL ? msk_nova_link_token(nova, &error) : NULL;
-    Context context = {.doctor = self->doctor, .nova = nova, .token = token};
+    Context context = {.run = self->run, .nova = nova, .token = token};
 
     if (token == NULL || !msk_nova_link_minor(nova, &(MskComputeCall){0}, &context.minor, &error)) {
-        msk_doctor_add(self->findings, MSK_FINDING_WARNING, SUBJECT,
-                       "check Keystone and nova-api, and run doctor again", "not checked: %s",
-                       error->message);
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = SUBJECT),
+                  "check Keystone and nova-api, and run doctor again", "not checked: %s",
+                  error->message);
         return;
     }
     g_autoptr(GPtrArray) trials = g_ptr_array_new_with_free_func(trial_free);
@@ -566,10 +584,13 @@ msk_doctor_permissions(MskDoctorCheck *self)
     if (is_instance_hidden(&context, show)) {
         g_autofree char *remedy = remedy_for("context_is_admin");
 
-        msk_doctor_add(self->findings, MSK_FINDING_PROBLEM, SUBJECT, remedy,
-                       "Nova answers %s with 404 for an instance that it lists, so the engine "
-                       "treats the instances of other projects as deleted and recovers none",
-                       show_probe.call);
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_PERMISSION_MISSING, .object = "context_is_admin",
+                         .lapse = MSK_LAPSE_NO_RECOVERY),
+                  remedy,
+                  "Nova answers %s with 404 for an instance that it lists, so the engine "
+                  "treats the instances of other projects as deleted and recovers none",
+                  show_probe.call);
     } else {
         g_ptr_array_add(trials, g_steal_pointer(&show));
     }
@@ -581,8 +602,8 @@ msk_doctor_permissions(MskDoctorCheck *self)
             g_ptr_array_add(trials, trial);
         }
     }
-    msk_doctor_ask_each(others, run_trial, &context);
+    msk_check_ask_each(others, run_trial, &context);
     report_trials(trials, self->findings);
-    msk_doctor_account(nova, token, self->findings);
+    msk_check_account(nova, token, self->findings);
     g_free(context.instance);
 }

@@ -3,12 +3,14 @@
 /*
  * masakari-engine: runs the recoveries that notifications ask for.
  *
- *   config ─▶ store, cloud ─▶ engine ─▶ main loop ─▶ drain
+ *   config ─▶ store, cloud ─▶ engine, checks ─▶ main loop ─▶ drain
  */
 
 #include "bus/event_notifier.h"
+#include "checks/background.h"
 #include "engine/core/engine_metrics.h"
 #include "engine/loop/engine_service.h"
+#include "fence/agent_options.h"
 #include "fence/device_check.h"
 #include "fence/fence_file.h"
 #include "program/compute_new.h"
@@ -25,12 +27,14 @@ typedef struct {
     MskEventNotifier *events;
     MskEngine *engine; /* owned by @service */
     MskEngineService *service;
-    MskHttpServer *metrics; /* (nullable) */
+    MskBackgroundChecks *checks; /* (nullable) */
+    MskHttpServer *metrics;      /* (nullable) */
 } Engine;
 
 static void
 engine_main_free(Engine *self)
 {
+    msk_background_checks_stop(self->checks);
     if (!msk_engine_service_free(self->service)) {
         return;
     }
@@ -98,6 +102,7 @@ start(MskProgram *program, GError **error)
     if (self->service == NULL) {
         return false;
     }
+    self->checks = msk_background_checks_start(config, msk_engine_store(self->engine));
     msk_program_set_data(program, g_steal_pointer(&self));
     return true;
 }
@@ -116,7 +121,8 @@ check(MskProgram *program, GError **error)
     (void) msk_service_check_engine_state(config); /* a warning only */
     if (bus == NULL || !check_fencing(config, error) ||
         !msk_metrics_endpoint_check(config, "engine_port", error) ||
-        !msk_engine_settings_load(config, &settings, error)) {
+        !msk_engine_settings_load(config, &settings, error) ||
+        !msk_agent_options_check_file(settings.fence_file, settings.fence_agents_dir, error)) {
         return false;
     }
     events = msk_event_notifier_new(config, "masakari-engine", error);
@@ -132,6 +138,7 @@ reload(MskProgram *program, const MskConfig *old)
 
     (void) old;
     msk_engine_reload(self->engine, config);
+    msk_background_checks_reload(self->checks, config);
 }
 
 static void

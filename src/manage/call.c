@@ -99,8 +99,8 @@ msk_manage_say(GError **error, const char *format, ...)
     return true;
 }
 
-bool
-msk_manage_record(MskCommandCall *self, const char *const *words, GError **error)
+MskEvent *
+msk_manage_event(const char *const *words)
 {
     g_autoptr(GString) command = g_string_new(NULL);
 
@@ -109,8 +109,14 @@ msk_manage_record(MskCommandCall *self, const char *const *words, GError **error
 
         g_string_append_printf(command, "%s%s", command->len > 0 ? " " : "", word);
     }
-    g_autoptr(MskEvent) event = msk_event_new(
-        MSK_EVENT_COMMAND, MSK_DETAILS("user", msk_manage_user(), "command", command->str));
+    return msk_event_new(MSK_EVENT_COMMAND,
+                         MSK_DETAILS("user", msk_manage_user(), "command", command->str));
+}
+
+bool
+msk_manage_record(MskCommandCall *self, const char *const *words, GError **error)
+{
+    g_autoptr(MskEvent) event = msk_manage_event(words);
 
     if (msk_store_event_add(self->store, event, error) != MSK_STORE_DONE) {
         g_prefix_error(error, "the command was carried out, but could not be recorded: ");

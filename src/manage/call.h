@@ -25,6 +25,8 @@ bool msk_manage_confirm(const MskCommandCall *self, GError **error, const char *
 /** msk_manage_record: stores an event that the user has run the command @words, without the name
  *  of the program. It quotes the words. */
 bool msk_manage_record(MskCommandCall *self, const char *const *words, GError **error);
+/** msk_manage_event: Returns: (transfer full) that event, to be stored with the change. */
+MskEvent *msk_manage_event(const char *const *words);
 #define MSK_WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /** msk_manage_say: prints one line, without control characters, on standard output. */

@@ -44,6 +44,11 @@ bool msk_manage_work_cancel(MskCommandCall *call, GError **error);
 bool msk_manage_recovery_retry(MskCommandCall *call, GError **error);
 bool msk_manage_recovery_cancel(MskCommandCall *call, GError **error);
 
+/* manage_findings.c */
+bool msk_manage_finding_acknowledge(MskCommandCall *call, GError **error);
+bool msk_manage_finding_unacknowledge(MskCommandCall *call, GError **error);
+bool msk_manage_monitor_forget(MskCommandCall *call, GError **error);
+
 /* manage_policy.c */
 bool msk_manage_policy_sample(MskCommandCall *call, GError **error);
 bool msk_manage_policy_show(MskCommandCall *call, GError **error);

@@ -191,6 +191,32 @@ static const MskCommand commands[] = {
      .example = "cmp3",
      .run = msk_manage_work_cancel},
 
+    {.name = "finding acknowledge",
+     .arguments = {"NAME"},
+     .options = {{"--host HOST", "Only the findings of this host"},
+                 {"--reason TEXT", "Why it is accepted (required)"},
+                 {"--for DURATION", "For how long, such as 2h or 14d (required)"}},
+     .summary = "Accept the findings of one name for a while",
+     .help = "They are still shown, but raise no alert and do not count for the exit status of "
+             "doctor. The protection that they break stays lapsed.",
+     .example = "device_unreachable --host cmp3 --reason 'new BMC ordered' --for 7d",
+     .run = msk_manage_finding_acknowledge},
+    {.name = "finding unacknowledge",
+     .arguments = {"NAME"},
+     .options = {{"--host HOST", "Only the acknowledgement for this host"}},
+     .summary = "End an acknowledgement early",
+     .example = "device_unreachable --host cmp3",
+     .run = msk_manage_finding_unacknowledge},
+    {.name = "monitor forget",
+     .arguments = {"HOST"},
+     .options = {{"--monitor KIND", "Only this one: instancemonitor, hostmonitor, processmonitor, "
+                                    "introspectiveinstancemonitor or api"}},
+     .summary = "Stop expecting check-ins from the monitors of a host",
+     .help = "Use it after you have removed a monitor, or replaced the machine. A monitor that "
+             "still runs is back with its next check-in.",
+     .example = "cmp3 --monitor processmonitor",
+     .run = msk_manage_monitor_forget},
+
     {.name = "policy sample",
      .summary = "Print a policy.yaml with all rules, commented out",
      .example = "> /etc/masakari/policy.yaml",
@@ -218,6 +244,8 @@ static const MskCommandHint hints[] = {
     {"recovery list", "masakari-status hosts"},
     {"recovery status", "masakari-status hosts"},
     {"notification list", "masakari-status notifications"},
+    {"finding list", "masakari-status findings"},
+    {"monitor list", "masakari-status monitors"},
     {"doctor", "masakari-status doctor"},
     {0},
 };

@@ -2,6 +2,8 @@
 #include "program/find.h"
 
 #include "base/error.h"
+#include "store/records/findings.h"
+#include "store/records/monitors.h"
 #include "base/host_name.h"
 #include "base/text.h"
 #include "store/records/host_states.h"
@@ -177,4 +179,51 @@ msk_command_find_down(MskCommandCall *call, MskInstanceNames *names, const char 
         }
     }
     return g_steal_pointer(&records);
+}
+
+/* Returns: (nullable) (transfer full) (element-type char*) */
+static GPtrArray *
+list_machines(const MskCommandCall *call)
+{
+    g_autoptr(GPtrArray) findings = NULL;
+    g_autoptr(GPtrArray) acknowledgements = NULL;
+    g_auto(MskSenders) senders = {0};
+
+    if (msk_store_findings(call->store, &findings, NULL) != MSK_STORE_DONE ||
+        msk_store_acknowledgements(call->store, &acknowledgements, NULL) != MSK_STORE_DONE ||
+        msk_store_senders(call->store, &senders, NULL) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    GPtrArray *names = g_ptr_array_new_with_free_func(g_free);
+
+    g_ptr_array_add(names, g_strdup(msk_config_string(call->config, "DEFAULT", "host")));
+    for (unsigned i = 0; i < findings->len; i++) {
+        g_ptr_array_add(names, g_strdup(((MskFinding *) findings->pdata[i])->host));
+    }
+    for (unsigned i = 0; i < acknowledgements->len; i++) {
+        g_ptr_array_add(names, g_strdup(((MskAcknowledgement *) acknowledgements->pdata[i])->host));
+    }
+    for (unsigned i = 0; i < senders.senders->len; i++) {
+        g_ptr_array_add(names,
+                        g_strdup(((MskSender *) senders.senders->pdata[i])->check_in->hostname));
+    }
+    return names;
+}
+
+char *
+msk_command_find_machine(MskCommandCall *call, const char *name, GError **error)
+{
+    g_autoptr(GError) unknown = NULL;
+    g_autoptr(MskHost) host = msk_command_find_host(call, name, &unknown);
+
+    if (host != NULL) {
+        return g_strdup(host->name);
+    }
+    g_autoptr(GPtrArray) names = unknown->domain == MSK_UNKNOWN_NAME ? list_machines(call) : NULL;
+    const char *machine = names != NULL ? msk_host_name_find(names, name) : NULL;
+
+    if (machine == NULL) {
+        g_propagate_error(error, g_steal_pointer(&unknown));
+    }
+    return g_strdup(machine);
 }

@@ -35,3 +35,8 @@ MskSegment *msk_command_find_segment(MskCommandCall *call, const char *name, GEr
  */
 GPtrArray *msk_command_find_down(MskCommandCall *call, MskInstanceNames *names, const char *name,
                                  GError **error);
+
+/** msk_command_find_machine: a host, or else a machine outside the segments that a finding, an
+ *  acknowledgement or a check-in names. The store is open. Returns: (nullable) (transfer full) its
+ *  name. */
+char *msk_command_find_machine(MskCommandCall *call, const char *name, GError **error);

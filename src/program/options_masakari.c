@@ -18,6 +18,32 @@ static const MskOption metrics_ports[] = {
     MSK_METRICS_PORT_OPTION("engine_port", "masakari-engine"),
 };
 
+/* The checks, which read these, are in the layer above. */
+static const MskOption checks[] = {
+    {.group = "checks",
+     .name = "interval",
+     .type = MSK_OPTION_INT,
+     .initial = "20",
+     .unit = "seconds",
+     .has_bounds = true,
+     .min = 0,
+     .max = 3600,
+     .own = true,
+     .help = "How often masakari-engine runs the checks of masakari-status doctor and stores the "
+             "findings. Costly checks run at a multiple of this interval. 0 turns them off, and "
+             "with them the alerts for findings."},
+    {.group = "checks",
+     .name = "older_monitors",
+     .type = MSK_OPTION_BOOL,
+     .initial = "false",
+     .own = true,
+     .is_mutable = true,
+     .help = "Whether hosts may run the monitors of Python Masakari, or of release 0.4.0 or "
+             "earlier, which never check in. A host without check-ins is then shown as not "
+             "verified, and causes no finding. Without this option that is assumed only if such a "
+             "monitor has posted a notification or a storage report."},
+};
+
 void
 msk_options_masakari(MskConfigSchema *schema)
 {
@@ -30,6 +56,7 @@ msk_options_masakari(MskConfigSchema *schema)
     msk_compute_add_options(schema);
     msk_nova_link_add_options(schema);
     msk_engine_add_options(schema);
+    msk_config_schema_add(schema, checks, G_N_ELEMENTS(checks));
     msk_metrics_add_options(schema);
     msk_config_schema_add(schema, metrics_ports, G_N_ELEMENTS(metrics_ports));
     msk_config_schema_add(schema, msk_accepted_masakari, msk_n_accepted_masakari);

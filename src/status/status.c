@@ -11,6 +11,12 @@
 
 enum { USAGE = 2, UNEXPECTED = 255 };
 
+#define IGNORE_LAPSES                                                                              \
+    {                                                                                              \
+        "--ignore-lapses", "Assume that an engine runs, that nothing holds a recovery, and that "  \
+                           "no finding is open"                                                    \
+    }
+
 static const MskCommand commands[] = {
     {.name = "hosts",
      .arguments = {"[HOST...]"},
@@ -25,6 +31,7 @@ static const MskCommand commands[] = {
      .options = {{"--host HOST", "List only the instances of this host"},
                  {"--segment SEGMENT", "List only those of this segment"},
                  {"--unprotected", "List only those that are down, would stay down, or might"},
+                 IGNORE_LAPSES,
                  {"--json", "Print JSON, for scripts"}},
      .summary = "Show which instances are down, and which are protected",
      .help = "Lists each instance with its wanted state, and whether it is restarted after a crash "
@@ -75,7 +82,7 @@ static const MskCommand commands[] = {
      .run = msk_status_events},
     {.name = "what-if",
      .arguments = {"HOST..."},
-     .options = {{"--json", "Print JSON, for scripts"}},
+     .options = {IGNORE_LAPSES, {"--json", "Print JSON, for scripts"}},
      .summary = "Say which instances would come back if hosts failed",
      .help = "The exit status is 1 if not all would.",
      .example = "cmp1 cmp2",
@@ -89,11 +96,29 @@ static const MskCommand commands[] = {
                  {"--shared-storage",
                   "All hosts share the instances' disks (Ceph, NFS), so an evacuation keeps them"},
                  {"--timeout SECONDS", "How long each check may take (30)"},
+                 {"--quiet", "Print only the findings that count for the exit status, as for cron"},
                  {"--json", "Print JSON, for scripts"}},
      .summary = "Check that the deployment is ready for a host failure",
      .help = "Prints one line for each finding. The exit status is 1 if there are warnings, and 2 "
              "if there are problems.",
      .run = msk_status_doctor},
+    {.name = "findings",
+     .options = {{"--host HOST", "Only those that concern this host"},
+                 {"--segment SEGMENT", "Only those that concern this segment"},
+                 {"--json", "Print JSON, for scripts"}},
+     .summary = "List what the engines' checks have found wrong",
+     .help =
+         "The engines run the checks of doctor all the time. Each finding has its cause and its "
+         "remedy, and clears by itself.",
+     .example = "--host cmp1",
+     .run = msk_status_findings},
+    {.name = "monitors",
+     .options = {{"--host HOST", "Only those of this host"},
+                 {"--segment SEGMENT", "Only those of this segment"},
+                 {"--json", "Print JSON, for scripts"}},
+     .summary = "List the monitors, their last contact, and what they cannot see",
+     .example = "--segment rack1",
+     .run = msk_status_monitors},
     {.name = "report",
      .options = {{"--since TIME",
                   "Start of the period: a local time, such as \"2026-12-23 10:00\", "

@@ -12,8 +12,10 @@
 
 bool msk_status_doctor(MskCommandCall *call, GError **error);
 bool msk_status_events(MskCommandCall *call, GError **error);
+bool msk_status_findings(MskCommandCall *call, GError **error);
 bool msk_status_hosts(MskCommandCall *call, GError **error);
 bool msk_status_instances(MskCommandCall *call, GError **error);
+bool msk_status_monitors(MskCommandCall *call, GError **error);
 bool msk_status_notifications(MskCommandCall *call, GError **error);
 bool msk_status_pauses(MskCommandCall *call, GError **error);
 bool msk_status_report(MskCommandCall *call, GError **error);

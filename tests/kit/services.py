@@ -208,6 +208,9 @@ class Services:
             },
             "database": {"connection": f"sqlite:///{self.dir / 'masakari.sqlite'}"},
             "libvirt": dict(libvirt),
+            # Tests count requests and log lines; those of the background checks turn these on.
+            "checks": {"interval": 0},
+            "fencing": {"check_interval": 0},
         }
         self.monitor_options = {
             "DEFAULT": {"hostname": self.name, "state_path": self.dir / "monitor-state",

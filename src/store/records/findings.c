@@ -2,11 +2,16 @@
 #include "store/records/findings.h"
 
 #include "store/db/store_private.h"
+#include "store/records/messages.h"
+#include "store/records/record_clock.h"
 #include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
 #define MAX_NAME 255
 #define MAX_TEXT 8000
+
+#define LOOP_RESTARTS 3
+#define LOOP_US       G_TIME_SPAN_MINUTE
 
 static const char *const level_names[] = {
     [MSK_FINDING_OK] = "ok",
@@ -317,7 +322,7 @@ msk_store_findings(MskStore *self, GPtrArray **ret, GError **error)
 /* ---- replacing a set --------------------------------------------------------------------- */
 
 /* An acknowledged finding is announced only when its acknowledgement has ended, and a closing only
- * if the opening was. */
+ * if the opening was. One whose level rises is announced again. */
 typedef struct {
     MskFinding *finding;
     bool is_announced;
@@ -350,14 +355,8 @@ typedef struct {
     bool may_write; /* otherwise the work only finds out whether it has to */
     bool differs;
     MskFindingChanges changes;
+    MskFindingChanges announced;
 } Set;
-
-static bool
-announce(MskDb *db, const MskFinding *finding, bool is_open, GError **error)
-{
-    (void) db, (void) finding, (void) is_open, (void) error;
-    return true;
-}
 
 static bool
 says_the_same(const MskFinding *one, const MskFinding *other)
@@ -372,7 +371,8 @@ static bool
 save(MskDb *db, Set *set, const char *id, const MskFinding *new, const Row *old, GError **error)
 {
     bool was_announced = old != NULL && old->is_announced;
-    bool announces = !was_announced && new->acknowledged_by == NULL;
+    bool announces =
+        (!was_announced || new->level > old->finding->level) && new->acknowledged_by == NULL;
 
     if (old != NULL && !announces && says_the_same(old->finding, new)) {
         return true;
@@ -384,19 +384,20 @@ save(MskDb *db, Set *set, const char *id, const MskFinding *new, const Row *old,
     if (old == NULL) {
         g_ptr_array_add(set->changes.opened, msk_finding_copy(new));
     }
+    if (announces) {
+        g_ptr_array_add(set->announced.opened, msk_finding_copy(new));
+    }
     return msk_db_run(
-               db,
-               "REPLACE INTO masakari_c_findings (set_id, id, check_name, machine, name, level, "
-               "lapse, host, segment, object, cause, remedy, since, is_announced) VALUES (?, ?, ?, "
-               "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-               MSK_DB_ARGS(MSK_DB_T(set->id), MSK_DB_T(id), MSK_DB_T(set->check),
-                           MSK_DB_T(set->machine), MSK_DB_T(new->name),
-                           MSK_DB_T(level_names[new->level]), MSK_DB_T(lapse_names[new->lapse]),
-                           MSK_DB_T(new->host), MSK_DB_T(new->segment), MSK_DB_T(new->object),
-                           MSK_DB_T(new->text), MSK_DB_T(new->remedy), MSK_DB_I(new->since.wall_us),
-                           MSK_DB_I(was_announced || announces ? 1 : 0)),
-               NULL, error) &&
-           (!announces || announce(db, new, true, error));
+        db,
+        "REPLACE INTO masakari_c_findings (set_id, id, check_name, machine, name, level, "
+        "lapse, host, segment, object, cause, remedy, since, is_announced) VALUES (?, ?, ?, "
+        "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+        MSK_DB_ARGS(MSK_DB_T(set->id), MSK_DB_T(id), MSK_DB_T(set->check), MSK_DB_T(set->machine),
+                    MSK_DB_T(new->name), MSK_DB_T(level_names[new->level]),
+                    MSK_DB_T(lapse_names[new->lapse]), MSK_DB_T(new->host), MSK_DB_T(new->segment),
+                    MSK_DB_T(new->object), MSK_DB_T(new->text), MSK_DB_T(new->remedy),
+                    MSK_DB_I(new->since.wall_us), MSK_DB_I(was_announced || announces ? 1 : 0)),
+        NULL, error);
 }
 
 static bool
@@ -407,9 +408,11 @@ remove_row(MskDb *db, Set *set, const char *id, const Row *old, GError **error)
         return true;
     }
     g_ptr_array_add(set->changes.closed, msk_finding_copy(old->finding));
+    if (old->is_announced) {
+        g_ptr_array_add(set->announced.closed, msk_finding_copy(old->finding));
+    }
     return msk_db_run(db, "DELETE FROM masakari_c_findings WHERE set_id = ? AND id = ?",
-                      MSK_DB_ARGS(MSK_DB_T(set->id), MSK_DB_T(id)), NULL, error) &&
-           (!old->is_announced || announce(db, old->finding, false, error));
+                      MSK_DB_ARGS(MSK_DB_T(set->id), MSK_DB_T(id)), NULL, error);
 }
 
 static MskStoreResult
@@ -426,6 +429,8 @@ replace_work(MskDb *db, void *data, GError **error)
 
     g_ptr_array_set_size(set->changes.opened, 0);
     g_ptr_array_set_size(set->changes.closed, 0);
+    g_ptr_array_set_size(set->announced.opened, 0);
+    g_ptr_array_set_size(set->announced.closed, 0);
     if (rows == NULL || (acknowledgements = read_acknowledgements(db, &now_us, error)) == NULL) {
         return MSK_STORE_FAILED;
     }
@@ -456,7 +461,10 @@ replace_work(MskDb *db, void *data, GError **error)
             return MSK_STORE_FAILED;
         }
     }
-    return MSK_STORE_DONE;
+    return !set->may_write ||
+                   msk_store_queue_findings(db, set->announced.opened, set->announced.closed, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
 }
 
 MskStoreResult
@@ -468,13 +476,15 @@ msk_store_findings_replace(MskStore *self, const char *check, const char *machin
                .machine = machine,
                .id = id,
                .findings = findings,
-               .changes = {msk_findings_new(), msk_findings_new()}};
+               .changes = {msk_findings_new(), msk_findings_new()},
+               .announced = {msk_findings_new(), msk_findings_new()}};
     MskStoreResult result = msk_store_read(self, replace_work, &set, error);
 
     if (result == MSK_STORE_DONE && set.differs) {
         set.may_write = true;
         result = msk_store_write(self, replace_work, &set, error);
     }
+    msk_finding_changes_clear(&set.announced);
     if (result == MSK_STORE_DONE && ret != NULL) {
         *ret = set.changes;
     } else {
@@ -524,8 +534,8 @@ checkers_work(MskDb *db, void *data, GError **error)
     for (unsigned i = 0; i < (*list)->len; i++) {
         MskChecker *one = g_ptr_array_index(*list, i);
 
-        one->is_running = one->left_us > 0 &&
-                          g_ptr_array_find_with_equal_func(engines, one->machine, g_str_equal, NULL);
+        one->is_running = one->left_us > 0 && g_ptr_array_find_with_equal_func(
+                                                  engines, one->machine, g_str_equal, NULL);
     }
     return MSK_STORE_DONE;
 }
@@ -591,4 +601,81 @@ MskStoreResult
 msk_store_checker_renew(MskStore *self, const char *machine, int64_t valid_us, GError **error)
 {
     return msk_store_write(self, renew_work, &(Renewal){machine, valid_us}, error);
+}
+
+/* ---- what only the checks read ----------------------------------------------------------- */
+
+static MskStoreResult
+offset_work(MskDb *db, void *data, GError **error)
+{
+    int64_t *ahead_us = data;
+    int64_t before_us = g_get_real_time();
+    int64_t now_us = 0;
+
+    db->now_us = 0;
+    if (!db->driver->now_us(db, &now_us, error)) {
+        return MSK_STORE_FAILED;
+    }
+    int64_t after_us = MAX(g_get_real_time(), before_us);
+
+    *ahead_us = CLAMP(now_us, before_us, after_us) - now_us;
+    return MSK_STORE_DONE;
+}
+
+MskStoreResult
+msk_store_clock_offset(MskStore *self, int64_t *ret_ahead_us, GError **error)
+{
+    return msk_store_look(self, offset_work, ret_ahead_us, error);
+}
+
+static void
+free_crash_loop(void *data)
+{
+    MskCrashLoop *self = data;
+
+    g_free(self->instance_uuid);
+    g_free(self->host);
+    g_free(self->segment);
+    g_free(self);
+}
+
+static void *
+read_crash_loop(MskDbStatement *row)
+{
+    MskCrashLoop *self = g_new0(MskCrashLoop, 1);
+
+    self->instance_uuid = msk_db_dup(row, 0);
+    self->host = msk_db_dup(row, 1);
+    self->segment = msk_db_dup(row, 2);
+    return self;
+}
+
+static MskStoreResult
+crash_loops_work(MskDb *db, void *data, GError **error)
+{
+    GPtrArray **list = data;
+    MskRecordClock clock;
+
+    g_clear_pointer(list, g_ptr_array_unref);
+    if (!msk_record_clock_read(db, &clock, error)) {
+        return MSK_STORE_FAILED;
+    }
+    *list = msk_rows_read(
+        db,
+        "SELECT d.instance_uuid, h.name, s.name FROM masakari_c_instance_records d JOIN hosts h ON "
+        "h.uuid = d.host_uuid AND h.deleted = 0 JOIN failover_segments s ON s.uuid = "
+        "h.failover_segment_id WHERE d.n_restarts >= ? AND d.is_given_up = 0 AND (d.state <> "
+        "'at_rest' OR d.started_at > ?)",
+        MSK_DB_ARGS(MSK_DB_I(LOOP_RESTARTS), MSK_DB_I(clock.now.us - LOOP_US)), read_crash_loop,
+        free_crash_loop, error);
+    return *list != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_crash_loops(MskStore *self, GPtrArray **ret, GError **error)
+{
+    GPtrArray *list = NULL;
+    MskStoreResult result = msk_store_read(self, crash_loops_work, &list, error);
+
+    return msk_rows_hand_over_list(result, ret, list);
 }

@@ -3,7 +3,8 @@
 
 /*
  * findings: what the engines' checks have found (masakari_c_findings), which engines keep that
- * current (masakari_c_checkers), and what operators have acknowledged (masakari_c_acknowledgements).
+ * current (masakari_c_checkers), and what operators have acknowledged
+ * (masakari_c_acknowledgements).
  *
  * A set is what one check has found, for the whole site or on the machine of one engine. It is
  * replaced as a whole. A finding is the same one as long as its name, its host (or else its
@@ -139,3 +140,21 @@ const char *msk_checkers_leader(const GPtrArray *checkers);
 /** msk_store_checker_renew: @valid_us: from now; 0 removes the row. Returns: DONE. */
 MskStoreResult msk_store_checker_renew(MskStore *self, const char *machine, int64_t valid_us,
                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/* ---- what only the checks read ----------------------------------------------------------- */
+
+/** msk_store_clock_offset: @ret_ahead_us: (out) by how much this machine's clock is at least ahead
+ *  of the database's, however long the query takes. Returns: DONE. */
+MskStoreResult msk_store_clock_offset(MskStore *self, int64_t *ret_ahead_us,
+                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+typedef struct {
+    char *instance_uuid;
+    char *host;
+    char *segment;
+} MskCrashLoop;
+
+/** msk_store_crash_loops: @ret: (out) (element-type MskCrashLoop) the instances that were restarted
+ *  three times in a row, and have not run for a minute since. Returns: DONE. */
+MskStoreResult msk_store_crash_loops(MskStore *self, GPtrArray **ret,
+                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The check of the engine's fence devices, and of what the host monitors say of Pacemaker's. doctor
+ * queries the devices. An engine does that in a job of its own, and this check reads the results.
+ */
+
+#include "checks/checks.h"
+#include "fence/agent_options.h"
+#include "fence/fence_agent.h"
+#include "fence/fence_survey.h"
+
+#include <string.h>
+
+#define FENCE_SPARE_S 2u /* an agent is stopped so long before the check's time is over */
+
+#define REPAIR                                                                                     \
+    "repair the device or correct its options: nothing is moved from a host that cannot be fenced"
+#define CORRECT_ADDRESS "correct its address, and its plug or systems_uri"
+
+/* ---- doctor's query ---------------------------------------------------------------------- */
+
+/* Its monitor has checked in, or Nova has had its heartbeat, within the last seconds. */
+static bool
+seems_alive(const MskFacts *facts, const MskHost *host)
+{
+    const MskHostWatch *watched = msk_watch_find(facts->watch, host->uuid);
+
+    if (msk_facts_host_is_out(facts, host) || msk_host_is_rebooting(watched)) {
+        return false;
+    }
+    if (watched != NULL && watched->newest != NULL) {
+        return watched->is_heard;
+    }
+    for (unsigned i = 0; facts->services != NULL && i < facts->services->len; i++) {
+        const MskComputeService *service = g_ptr_array_index(facts->services, i);
+
+        if (g_str_equal(service->host, host->name)) {
+            return service->up;
+        }
+    }
+    return false;
+}
+
+static void
+query_devices(void *data, void *check)
+{
+    const MskHostDevices *self = data;
+    const MskCheckRun *run = ((const MskCheck *) check)->run;
+    unsigned limit_s = run->timeout_s - MIN(run->timeout_s - 1, FENCE_SPARE_S);
+
+    for (unsigned i = 0; self->plan != NULL && i < self->plan->devices->len; i++) {
+        MskFenceDevice *device = g_ptr_array_index(self->plan->devices, i);
+
+        if (device->trust == MSK_DEVICE_SHARED) {
+            continue;
+        }
+        device->timeout_s = MIN(device->timeout_s, limit_s);
+        g_clear_pointer(&device->failure, g_free);
+        if (msk_fence_device_query(device, self->host->name, run->engine->fence_agents_dir, -1,
+                                   &device->failure) == MSK_FENCE_IS_OFF &&
+            device->distrust == NULL &&
+            msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF &&
+            seems_alive(&run->facts, self->host)) {
+            g_autofree char *name = msk_fence_device_name(device);
+
+            device->trust = MSK_DEVICE_DISAGREES;
+            device->distrust = g_strdup_printf(
+                "%s, a fence device of host %s, says that the power is off, so it is another "
+                "machine's, unless the host has failed within the last minute",
+                name, self->host->name);
+        }
+        if (device->failure != NULL) {
+            return; /* the next device would have no time left */
+        }
+    }
+}
+
+static void
+compare_options(const GPtrArray *all, const char *agents_dir)
+{
+    g_autoptr(MskAgentOptions) options = msk_agent_options_new(agents_dir, -1);
+
+    for (unsigned i = 0; i < all->len; i++) {
+        const MskHostDevices *one = g_ptr_array_index(all, i);
+
+        for (unsigned k = 0; one->plan != NULL && k < one->plan->devices->len; k++) {
+            MskFenceDevice *device = g_ptr_array_index(one->plan->devices, k);
+
+            if (device->failure == NULL) { /* otherwise its agent may hang again */
+                g_free(device->mistake);
+                device->mistake = msk_agent_options_find_mistake(options, device, one->host->name);
+            }
+        }
+    }
+}
+
+/* ---- the judgement ----------------------------------------------------------------------- */
+
+/* Whether all devices of one level work. @plan: (nullable) */
+static bool
+can_fence(const MskFencePlan *plan)
+{
+    unsigned levels = 0;
+    unsigned broken_levels = 0;
+
+    for (unsigned i = 0; plan != NULL && i < plan->devices->len; i++) {
+        const MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
+
+        levels |= 1U << device->level;
+        if (device->distrust != NULL || device->failure != NULL) {
+            broken_levels |= 1U << device->level;
+        }
+    }
+    return levels != broken_levels;
+}
+
+/* Returns: whether the device is in order. */
+static bool
+judge_device(const MskFenceDevice *device, MskAbout about, GPtrArray *findings)
+{
+    g_autofree char *name = msk_fence_device_name(device);
+
+    about.object = name;
+    if (device->distrust != NULL) {
+        about.kind = device->trust == MSK_DEVICE_SHARED ? MSK_FOUND_DEVICE_SHARED
+                                                        : MSK_FOUND_DEVICE_DISAGREES;
+        msk_found(findings, &about, CORRECT_ADDRESS "; until then it is not used", "%s",
+                  device->distrust);
+    } else if (device->failure != NULL) {
+        about.kind = MSK_FOUND_DEVICE_UNREACHABLE;
+        msk_found(findings, &about, REPAIR, "%s", device->failure);
+    }
+    if (device->mistake != NULL) {
+        msk_found(findings,
+                  MSK_AS(MSK_FOUND_DEVICE_OPTION_UNKNOWN, .host = about.host, .object = name),
+                  "correct or remove that option; the agent ignores it", "%s", device->mistake);
+    }
+    return device->distrust == NULL && device->failure == NULL;
+}
+
+static void
+judge_pacemakers(const MskHostWatch *host, MskLapse lapse, GPtrArray *findings)
+{
+    static const struct {
+        MskFindingKind kind;
+        const char *predicate;
+        const char *remedy;
+    } faults[MSK_N_DEVICES_STATES] = {
+        [MSK_DEVICES_FAIL] = {MSK_FOUND_DEVICE_UNREACHABLE, "does not answer", REPAIR},
+        [MSK_DEVICES_DISAGREE] = {MSK_FOUND_DEVICE_DISAGREES, "says \"off\" while the host runs",
+                                  CORRECT_ADDRESS " in Pacemaker, which still uses it"},
+        [MSK_DEVICES_SHARED] = {MSK_FOUND_DEVICE_SHARED, "also switches another host",
+                                CORRECT_ADDRESS " in Pacemaker, which still uses it"},
+    };
+
+    if (faults[host->devices].predicate != NULL) {
+        msk_found(findings,
+                  MSK_AS(faults[host->devices].kind, .host = host->host, .object = "Pacemaker",
+                         .lapse = lapse),
+                  faults[host->devices].remedy, "Pacemaker's fence device for " MSK_HOST " %s%s%s",
+                  faults[host->devices].predicate, host->devices_cause != NULL ? ": " : "",
+                  host->devices_cause != NULL ? host->devices_cause : "");
+    }
+}
+
+void
+msk_judge_devices(MskCheck *self, const GPtrArray *devices)
+{
+    unsigned n_good = 0;
+
+    for (unsigned i = 0; i < devices->len; i++) {
+        const MskHostDevices *one = g_ptr_array_index(devices, i);
+        const MskHostWatch *watched = msk_watch_find(self->run->facts.watch, one->host->uuid);
+        bool is_fenceable = can_fence(one->plan) ||
+                            (watched != NULL && (watched->devices == MSK_DEVICES_WORK ||
+                                                 watched->devices == MSK_DEVICES_UNCHECKED));
+        const MskAbout about = {.host = one->host,
+                                .lapse = is_fenceable ? MSK_LAPSE_NONE : MSK_LAPSE_NO_FENCING};
+        bool is_good = one->plan != NULL;
+
+        if (one->mistake != NULL) {
+            msk_found(self->findings,
+                      MSK_AS(MSK_FOUND_HOST_NOT_FENCEABLE, .host = one->host, .lapse = about.lapse,
+                             .level = MSK_FINDING_PROBLEM),
+                      REPAIR, "host %s cannot be fenced: %s", one->host->name, one->mistake);
+        }
+        for (unsigned k = 0; one->plan != NULL && k < one->plan->devices->len; k++) {
+            is_good &= judge_device(one->plan->devices->pdata[k], about, self->findings);
+        }
+        if (watched != NULL) {
+            judge_pacemakers(watched, about.lapse, self->findings);
+        }
+        n_good += is_good ? 1 : 0;
+    }
+    if (n_good > 0) {
+        msk_found_ok(self->findings, "fencing", "the fence devices of %u of %u hosts answer",
+                     n_good, devices->len);
+    }
+}
+
+/* ---- the check --------------------------------------------------------------------------- */
+
+static void
+report_strays(MskCheck *self, const MskFenceFile *file)
+{
+    g_autoptr(GPtrArray) names = msk_host_list_names(self->run->facts.hosts);
+    g_autoptr(GPtrArray) strays = msk_fence_file_list_strays(file, names);
+
+    for (unsigned i = 0; i < strays->len; i++) {
+        const char *text = g_ptr_array_index(strays, i);
+        const char *start = strrchr(text, '[');
+        g_autofree char *section =
+            start != NULL ? g_strndup(start + 1, strcspn(start + 1, "]")) : g_strdup(text);
+
+        msk_found(self->findings, MSK_AS(MSK_FOUND_FENCE_FILE_INVALID, .object = section),
+                  "name the section as the host is named in its segment, or remove it", "%s", text);
+    }
+}
+
+void
+msk_check_fencing(MskCheck *self)
+{
+    const MskCheckRun *run = self->run;
+    g_autoptr(MskFenceFile) file = NULL;
+    g_autoptr(GError) error = NULL;
+
+    if (!msk_check_has(self, run->engine) || !msk_check_has(self, run->facts.hosts)) {
+        return;
+    }
+    if (run->engine->fence_file != NULL) {
+        file = msk_fence_file_read(run->engine->fence_file, &error);
+        if (!msk_check_has(self, file)) {
+            msk_found(self->findings, MSK_AS(MSK_FOUND_FENCE_FILE_INVALID),
+                      "correct the file: a running engine keeps its last valid version, but no "
+                      "engine starts with this one",
+                      "%s", error->message);
+            return;
+        }
+        report_strays(self, file);
+    }
+    self->facts.devices = msk_fence_survey(run->facts.store, file, run->facts.hosts, NULL);
+    if (!msk_check_has(self, self->facts.devices)) {
+        return;
+    }
+    self->is_incomplete = run->facts.watch == NULL;
+    if (run->mode != MSK_BY_ENGINE) {
+        msk_check_ask_each(self->facts.devices, query_devices, self);
+        compare_options(self->facts.devices, run->engine->fence_agents_dir);
+    }
+    msk_judge_devices(self, self->facts.devices);
+    msk_check_fencing_coverage(self, self->facts.devices);
+}

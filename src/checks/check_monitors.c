@@ -1,0 +1,471 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The checks of what the API and the monitors say of themselves. */
+
+#include "checks/checks.h"
+#include "fence/fence_survey.h"
+#include "store/records/storage_reports.h"
+#include "store/tables/notification_rows.h"
+
+#define SUBJECT "monitors"
+
+/* The intervals that a finding waits for the restart of a monitor that was stopped. */
+#define RESTART_WAIT 2
+/* If more hosts than this agree on the time, it is the database's clock that is wrong. */
+#define MANY_CLOCKS 2
+
+MskWatch *
+msk_watch_read(MskStore *store, const MskConfig *config, const MskFacts *facts, GError **error)
+{
+    const MskPage oldest = {.sorts = &(MskSort){"id", false}, .n_sorts = 1, .limit = 1};
+    g_auto(MskSenders) senders = {0};
+    g_autoptr(GPtrArray) notifications = NULL;
+    g_autoptr(GHashTable) reports = NULL;
+
+    if (msk_store_senders(store, &senders, error) != MSK_STORE_DONE ||
+        msk_store_notification_list(store, NULL, &oldest, &notifications, error) !=
+            MSK_STORE_DONE ||
+        msk_store_storage_reports(store, false, &reports, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    const MskNotification *first = notifications->len > 0 ? notifications->pdata[0] : NULL;
+    const MskOlderMonitors older = {
+        .is_declared = msk_config_bool(config, "checks", "older_monitors"),
+        .first_notified = {first != NULL ? first->meta.created_at_us : 0},
+        .storage_reports = reports,
+    };
+
+    return msk_watch_new(&senders, facts, &older,
+                         msk_config_int(config, "host_failure", "absence_wait") * G_USEC_PER_SEC);
+}
+
+/* ---- the API ----------------------------------------------------------------------------- */
+
+static void
+tell_cut(const MskWatch *watch, GPtrArray *findings)
+{
+    g_auto(MskNames) names = {0};
+
+    for (unsigned i = 0; i < watch->senders.senders->len; i++) {
+        const MskSender *sender = g_ptr_array_index(watch->senders.senders, i);
+        const MskHostWatch *host = msk_watch_host_of(watch, sender);
+
+        if (host != NULL && host->newest == sender && !host->is_heard && !host->is_out &&
+            sender->state == MSK_SENDER_RUNNING) {
+            msk_names_add_name(&names, host->host->name);
+        }
+    }
+    msk_found(findings, MSK_AS(MSK_FOUND_NO_CHECK_INS),
+              "read the log of a monitor on one of them; check Keystone, the monitors' password, "
+              "the API's certificate and its load balancer",
+              "the API runs, but the monitors of %u of %u hosts do not reach it, so their "
+              "notifications would not arrive either: %s",
+              watch->n_unheard, watch->n_expected, msk_names_text(&names));
+}
+
+void
+msk_judge_api(const MskWatch *watch, GPtrArray *findings)
+{
+    if (watch->flow == MSK_FLOW_NO_API) {
+        msk_found(findings, MSK_AS(MSK_FOUND_NO_API),
+                  "start masakari-api: systemctl start masakari-api",
+                  "no masakari-api runs, so no notification of a monitor arrives");
+    } else if (watch->n_apis == 0) {
+        msk_found_skipped(findings, "API", "not verified: no API of this release has checked in");
+    } else {
+        msk_found_ok(findings, "API", "%u run%s", watch->n_apis, watch->n_apis == 1 ? "s" : "");
+    }
+    if (watch->flow == MSK_FLOW_CUT) {
+        tell_cut(watch, findings);
+    }
+}
+
+void
+msk_check_api(MskCheck *self)
+{
+    const MskCheckRun *run = self->run;
+    g_autoptr(GError) error = NULL;
+
+    if (!msk_check_has(self, run->facts.store)) {
+        return;
+    }
+    self->facts.watch = msk_watch_read(run->facts.store, run->config, &run->facts, &error);
+    if (self->facts.watch == NULL) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = SUBJECT),
+                  "check the database", "not checked: %s", error->message);
+    } else if (run->facts.is_read_only) {
+        self->is_incomplete = true; /* nobody can check in */
+    } else {
+        msk_judge_api(self->facts.watch, self->findings);
+    }
+}
+
+/* ---- each sender ------------------------------------------------------------------------- */
+
+typedef struct {
+    const MskWatch *watch;
+    const MskSender *sender;
+    const MskHostWatch *host; /* (nullable) */
+    const char *kind;         /* "instancemonitor" */
+    const char *title;        /* "instance monitor" */
+    MskLapse lapse;           /* if it does not work */
+    GPtrArray *findings;
+} Subject;
+
+static MskAbout
+about(const Subject *self, MskFindingKind kind)
+{
+    return (MskAbout){.kind = kind,
+                      .host = self->host != NULL ? self->host->host : NULL,
+                      .host_name = self->sender->check_in->hostname,
+                      .object = self->kind};
+}
+
+static void
+tell_dead(const Subject *self)
+{
+    MskAbout dead = about(self, MSK_FOUND_MONITOR_DEAD);
+    MskSenderState state = self->sender->state;
+    g_autofree char *remedy = g_strdup_printf(
+        "check that the host runs, and run there: systemctl restart masakari-%s; if the monitor "
+        "was removed on purpose, run: masakari-manage monitor forget " MSK_HOST " --monitor %s",
+        self->kind, self->kind);
+
+    dead.lapse = self->lapse;
+    dead.wait = state == MSK_SENDER_STOPPED ? RESTART_WAIT : 0;
+    msk_found(self->findings, &dead, remedy, "the %s on " MSK_HOST " %s", self->title,
+              state == MSK_SENDER_RUNNING   ? "does not check in"
+              : state == MSK_SENDER_STOPPED ? "was stopped"
+                                            : "has not come back after a shutdown");
+}
+
+static void
+tell_problem(const Subject *self, MskProblemKind problem_kind, MskFindingKind kind,
+             const char *predicate)
+{
+    const MskProblem *problem = msk_check_in_problem(self->sender->check_in, problem_kind);
+    MskAbout found = about(self, kind);
+
+    if (problem != NULL) {
+        found.lapse = kind != MSK_FOUND_DISK_FULL ? self->lapse : MSK_LAPSE_NONE;
+        msk_found(self->findings, &found,
+                  problem->remedy != NULL && *problem->remedy != '\0' ? problem->remedy
+                                                                      : "read its log",
+                  "the %s on " MSK_HOST " %s: %s", self->title, predicate, problem->cause);
+    }
+}
+
+static void
+tell_certificates(const Subject *self)
+{
+    const GArray *certificates = self->sender->check_in->certificates;
+
+    for (unsigned i = 0; i < certificates->len; i++) {
+        const MskCertificateEnd *one = &g_array_index(certificates, MskCertificateEnd, i);
+        g_autofree char *object = g_strdup_printf("%s: %s", self->kind, one->name);
+        g_autofree char *what =
+            g_strdup_printf("%s, which the %s on " MSK_HOST " uses,", one->name, self->title);
+        MskAbout found = about(self, MSK_FOUND_CERTIFICATE_EXPIRES);
+
+        found.object = object;
+        (void) msk_check_expiry(
+            self->findings, &found, what, "renew it, and reload that program", one->expires_at,
+            msk_to_wall(self->watch->senders.now, self->watch->senders.ahead_us));
+    }
+}
+
+static void
+tell_name(const Subject *self)
+{
+    const MskCheckIn *check_in = self->sender->check_in;
+    MskAbout found = about(self, MSK_FOUND_MONITOR_MISNAMED);
+
+    if (self->sender->is_foreign) {
+        const MskHostWatch *host = msk_watch_find(self->watch, self->sender->host_uuid);
+        g_autofree char *machine =
+            msk_quoted(check_in->machine_name != NULL ? check_in->machine_name : check_in->machine);
+        g_autofree char *object = g_strdup_printf("%s on %s", self->kind, machine);
+        g_autofree char *remedy = g_strdup_printf(
+            "correct [DEFAULT] hostname on %s, and restart its monitors; if that machine has "
+            "replaced the host, run: masakari-manage monitor forget " MSK_HOST,
+            machine);
+
+        found.kind = MSK_FOUND_MONITOR_DUPLICATED;
+        found.host = host != NULL ? host->host : NULL;
+        found.object = object;
+        msk_found(self->findings, &found, remedy,
+                  "the %s of a second machine, %s, uses the name " MSK_HOST
+                  ", so its notifications are refused",
+                  self->title, machine);
+    } else if (msk_sender_is_misnamed(self->sender)) {
+        msk_found(
+            self->findings, &found,
+            "set [DEFAULT] hostname of the monitor to the name in 'masakari-status hosts', or "
+            "run: masakari-manage host add " MSK_HOST,
+            "the %s calls its host " MSK_HOST
+            ", which fits no host of a segment or several, so its notifications are refused",
+            self->title);
+    }
+}
+
+static void
+tell_of_running(const Subject *self)
+{
+    const MskCheckIn *check_in = self->sender->check_in;
+
+    tell_name(self);
+    if (self->sender->is_foreign) {
+        return;
+    }
+    tell_certificates(self);
+    tell_problem(self, MSK_PROBLEM_DISK_FULL, MSK_FOUND_DISK_FULL, "cannot write to its disk");
+    if (self->host != NULL && (self->host->is_out || msk_host_is_rebooting(self->host))) {
+        return;
+    }
+    tell_problem(self, MSK_PROBLEM_BLIND, MSK_FOUND_MONITOR_BLIND, "would report no failure");
+    /* Its name would be the cause. */
+    if (!msk_sender_is_misnamed(self->sender)) {
+        tell_problem(self, MSK_PROBLEM_REFUSED, MSK_FOUND_MONITOR_REFUSED,
+                     "cannot deliver its notifications");
+    }
+    if (check_in->has_cluster && !check_in->is_quorate) {
+        MskAbout found = about(self, MSK_FOUND_NO_QUORUM);
+
+        msk_found(self->findings, &found,
+                  "start the other hosts of the cluster, or repair their network",
+                  "the cluster has no quorum on " MSK_HOST ", so it fences and reports no host");
+    }
+}
+
+/* ---- clocks ------------------------------------------------------------------------------ */
+
+static void
+tell_clocks(const MskWatch *watch, GPtrArray *findings)
+{
+    g_autoptr(GHashTable) machines = g_hash_table_new(g_str_hash, g_str_equal);
+    g_autoptr(GPtrArray) wrong = msk_results_new();
+    unsigned n_ahead = 0;
+
+    for (unsigned i = 0; i < watch->senders.senders->len; i++) {
+        const MskSender *sender = g_ptr_array_index(watch->senders.senders, i);
+        const MskHostWatch *host = msk_watch_host_of(watch, sender);
+        g_autofree char *offset = msk_clock_offset_text(sender->clock_offset_us);
+
+        if (!msk_sender_checks_in(sender) || sender->is_foreign || msk_host_is_rebooting(host) ||
+            !g_hash_table_add(machines, sender->check_in->machine) || offset == NULL) {
+            continue;
+        }
+        n_ahead += sender->clock_offset_us > 0 ? 1 : 0;
+        msk_found(wrong,
+                  MSK_AS(MSK_FOUND_CLOCK_OFFSET, .host = host != NULL ? host->host : NULL,
+                         .host_name = sender->check_in->hostname),
+                  MSK_CLOCK_REMEDY,
+                  "the clock of " MSK_HOST " is %s that of the database, so the times of its "
+                  "notifications and proofs are misjudged",
+                  offset);
+    }
+    unsigned n_alike = MAX(n_ahead, wrong->len - n_ahead);
+
+    if (n_alike > MANY_CLOCKS && n_alike > g_hash_table_size(machines) / 2) {
+        msk_found(findings, MSK_AS(MSK_FOUND_CLOCK_OFFSET, .object = "database"), MSK_CLOCK_REMEDY,
+                  "the clock of the database is more than 5 s %s those of most hosts",
+                  n_alike == n_ahead ? "behind" : "ahead of");
+    } else {
+        g_ptr_array_extend_and_steal(findings, g_steal_pointer(&wrong));
+    }
+}
+
+/* ---- all monitors ------------------------------------------------------------------------ */
+
+static void
+tell_missing(const MskCheck *self, const MskWatch *watch, MskLapse lapse)
+{
+    const GPtrArray *hosts = self->run->facts.hosts;
+    g_auto(MskNames) older = {0};
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHostWatch *host = msk_watch_find(watch, ((MskHost *) hosts->pdata[i])->uuid);
+
+        if (host->has_instance_monitor || host->is_out) {
+            continue;
+        }
+        if (host->may_have_older_monitors) {
+            msk_names_add_name(&older, host->host->name);
+        } else if (watch->n_of_kind[MSK_SENDER_INSTANCE_MONITOR] > 0) {
+            msk_found(self->findings,
+                      MSK_AS(MSK_FOUND_MONITOR_MISSING, .host = host->host, .lapse = lapse,
+                             .object = msk_sender_kind_name(MSK_SENDER_INSTANCE_MONITOR)),
+                      "install and start masakari-instancemonitor there, and check it with "
+                      "masakari-instancemonitor --check",
+                      "no instance monitor has checked in from " MSK_HOST
+                      ", although other hosts have one");
+        }
+    }
+    if (older.n > 0) {
+        msk_found_skipped(self->findings, SUBJECT,
+                          "not verified: monitors of Python Masakari or of an earlier release do "
+                          "not check in; read their logs on %s",
+                          msk_names_text(&older));
+    } else if (watch->n_monitors > 0 && watch->n_of_kind[MSK_SENDER_INSTANCE_MONITOR] == 0) {
+        msk_found_skipped(self->findings, SUBJECT,
+                          "no instance monitor has ever checked in, so none is expected, and no "
+                          "crash of an instance is reported");
+    }
+}
+
+/* The inventory of plain KVM hosts finds a crash by itself. */
+static MskLapse
+lapse_without_instance_monitor(const MskCheckRun *run)
+{
+    return run->site->has_inventory ? MSK_LAPSE_NONE : MSK_LAPSE_CRASH_UNSEEN;
+}
+
+void
+msk_check_monitors(MskCheck *self)
+{
+    const MskWatch *watch = self->run->facts.watch;
+    MskLapse lapse = lapse_without_instance_monitor(self->run);
+    unsigned n_on_time = 0;
+    unsigned n_undecided = 0;
+
+    if (!msk_check_has(self, watch) || watch->flow == MSK_FLOW_NO_API ||
+        self->run->facts.is_read_only) {
+        self->is_incomplete = true;
+        return;
+    }
+    for (unsigned i = 0; i < watch->senders.senders->len; i++) {
+        const MskSender *sender = g_ptr_array_index(watch->senders.senders, i);
+        MskSenderKind kind = sender->check_in->kind;
+        const Subject subject = {watch,
+                                 sender,
+                                 msk_watch_host_of(watch, sender),
+                                 msk_sender_kind_name(kind),
+                                 msk_sender_kind_title(kind),
+                                 kind == MSK_SENDER_INSTANCE_MONITOR ? lapse : MSK_LAPSE_NONE,
+                                 self->findings};
+        MskContact contact = msk_watch_contact(watch, sender);
+        bool is_expected =
+            subject.host != NULL || (kind == MSK_SENDER_HOST_MONITOR && !sender->is_foreign);
+
+        if (contact == MSK_CONTACT_ON_TIME) {
+            n_on_time += kind != MSK_SENDER_API ? 1 : 0;
+            tell_of_running(&subject);
+        } else if (contact == MSK_CONTACT_LOST && is_expected) {
+            tell_dead(&subject);
+        } else if (contact == MSK_CONTACT_UNDECIDED && is_expected) {
+            n_undecided++;
+        }
+    }
+    tell_clocks(watch, self->findings);
+    tell_missing(self, watch, lapse);
+    if (n_undecided > 0) {
+        self->is_incomplete = true;
+        msk_found_skipped(self->findings, SUBJECT,
+                          "not verified: %u are late, and the cause may be an outage of the API",
+                          n_undecided);
+    }
+    if (n_on_time > 0) {
+        msk_found_ok(self->findings, SUBJECT, "%u of %u check in", n_on_time, watch->n_monitors);
+    }
+}
+
+/* ---- who would see the failure of a host ------------------------------------------------- */
+
+/* @plan: (nullable) */
+static bool
+has_verified_device(const MskFencePlan *plan)
+{
+    for (unsigned i = 0; plan != NULL && i < plan->devices->len; i++) {
+        const MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
+
+        if (device->trust == MSK_DEVICE_VERIFIED && device->failure == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+tell_unwatched(const MskCheck *self, const GPtrArray *hosts, bool are_all)
+{
+    const MskWatch *watch = self->run->facts.watch;
+    bool has_none = watch->n_monitors == 0 && !watch->may_have_older_monitors;
+
+    /* It is only a warning, as an older monitor gives no sign until something fails. */
+    if (has_none) {
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_NO_MONITORS,
+                         .lapse = are_all ? MSK_LAPSE_FAILURE_UNSEEN
+                                          : lapse_without_instance_monitor(self->run)),
+                  "start the monitors on the hosts; if they are those of Python Masakari or of an "
+                  "earlier release, set [checks] older_monitors = true",
+                  "no monitor has ever checked in or posted a notification, so %s",
+                  are_all ? "no failure of a host or an instance would be reported"
+                          : "no crash of an instance would be reported");
+    }
+    for (unsigned i = 0; i < hosts->len && !(has_none && are_all); i++) {
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_HOST_UNWATCHED, .host = hosts->pdata[i],
+                         .level = has_none ? MSK_FINDING_WARNING : MSK_FINDING_PROBLEM),
+                  "repair the host monitors of its cluster, make it a member or remote node of a "
+                  "cluster, or give it a fence device in [fencing] devices_file",
+                  "nothing would notice a failure of " MSK_HOST ": no working host monitor sees it "
+                  "in a cluster with quorum, and the engine has no verified fence device for it");
+    }
+}
+
+void
+msk_check_watchers(MskCheck *self)
+{
+    const MskFacts *facts = &self->run->facts;
+    g_autoptr(GPtrArray) unwatched = g_ptr_array_new();
+    g_auto(MskNames) by_device = {0};
+    g_auto(MskNames) older = {0};
+    unsigned n_by_cluster = 0;
+
+    if (!msk_check_has(self, facts->watch) || !msk_check_has(self, facts->devices) ||
+        facts->watch->flow != MSK_FLOW_GOOD || facts->is_read_only) {
+        self->is_incomplete = true;
+        return;
+    }
+    /* A single host has no other that could take its instances. */
+    for (unsigned i = 0; facts->devices->len > 1 && i < facts->devices->len; i++) {
+        const MskHostDevices *one = g_ptr_array_index(facts->devices, i);
+        const MskHostWatch *host = msk_watch_find(facts->watch, one->host->uuid);
+
+        if (host->is_out || msk_host_is_rebooting(host)) {
+            continue;
+        }
+        if (host->is_watched) {
+            n_by_cluster++;
+        } else if (has_verified_device(one->plan)) {
+            msk_names_add_name(&by_device, one->host->name);
+        } else if (host->may_have_older_monitors) {
+            msk_names_add_name(&older, one->host->name);
+        } else {
+            g_ptr_array_add(unwatched, one->host);
+        }
+    }
+    if (facts->devices->len > 0) {
+        tell_unwatched(self, unwatched, unwatched->len > 0 && by_device.n == 0);
+    }
+    if (n_by_cluster > 0) {
+        msk_found_ok(self->findings, SUBJECT, "host monitors watch %u of %u hosts", n_by_cluster,
+                     facts->devices->len);
+    }
+    if (by_device.n > 0) {
+        msk_found_ok(self->findings, SUBJECT,
+                     "the engine watches %s through heartbeats and verified fence devices%s",
+                     msk_names_text(&by_device),
+                     self->run->engine->host.fences_silent_hosts
+                         ? ""
+                         : "; a power cut is recovered, but a frozen host only with [host_failure] "
+                           "fence_silent_hosts");
+    }
+    if (older.n > 0) {
+        self->facts.has_unverified_hosts = true;
+        msk_found_skipped(self->findings, SUBJECT,
+                          "not verified: whether a host monitor watches %s",
+                          msk_names_text(&older));
+    }
+}
