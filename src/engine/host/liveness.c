@@ -265,7 +265,7 @@ msk_liveness_accept_unconfirmed(MskHostRecord *record)
     return true;
 }
 
-/* Where a report stands, or the host is returning, add_silence() below has the rules. */
+/* Where a report stands, add_silence() below has the rules. */
 bool
 msk_liveness_heeds_silence(const MskHostRecord *record)
 {
@@ -278,8 +278,7 @@ msk_liveness_heeds_silence(const MskHostRecord *record)
     if (!msk_host_is_alive(record)) {
         return evidence->is_unreported && evidence->absence == MSK_ABSENCE_SILENT;
     }
-    return evidence->standing_report == MSK_ABSENCE_NONE &&
-           (record->state == MSK_HOST_IN_SERVICE || record->state == MSK_HOST_DEGRADED);
+    return evidence->standing_report == MSK_ABSENCE_NONE;
 }
 
 bool

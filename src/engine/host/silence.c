@@ -98,9 +98,9 @@ explain_silence(const MskHostRecord *record, const MskLifeCheck *check)
     if (!are_both_silent && !is_down_for_backend(check, silence_us)) {
         return "it has not been silent for long enough";
     }
-    if (record->evidence.service_failed_at.us != 0 &&
+    if ((record->evidence.service_failed_at.us != 0 || record->state == MSK_HOST_RETURNING) &&
         check_in_silence_us(contact) < MSK_NOVA_DOWN_US) {
-        return "its nova-compute is known to be dead";
+        return "its nova-compute is dead or still booting, so only check-ins could show its death";
     }
     /* The waits below count from the last sign of life of any kind. */
     MskRecordTime heard_at =
