@@ -132,6 +132,7 @@ class Chain:
         self.nova = self.cloud.nova = LibvirtNova(self.cloud, self.glance, self.storage)
         self.policy_files = dict(self.nova.policy_files)
         self.masakari = Services(self.dir / "masakari", name="control")
+        del self.masakari.options["checks"], self.masakari.options["fencing"]  # to their defaults
         self.timeline = Timeline(self.cloud.mariadb)
         self.cluster = self._make_cluster([self.dir, *self.openstack.directories])
         self.monitoring = HostMonitoring(cluster=self.cluster)
