@@ -26,6 +26,7 @@
 #define MSK_API_MAX_TEXT_BYTES 65535 /* of MariaDB's TEXT */
 
 typedef struct MskApiAuth MskApiAuth;
+typedef struct MskCheckInDesk MskCheckInDesk;
 
 /* The settings of /healthcheck. Lists are NULL-terminated. */
 typedef struct {
@@ -39,6 +40,7 @@ typedef struct {
 /* What all calls share; the owner frees it after the server. */
 typedef struct {
     MskStore *store;
+    MskCheckInDesk *desk;
     MskCompute *compute;
     MskPolicy *policy;
     MskApiAuth *auth;         /* (nullable) authenticates callers; NULL for noauth2 */
@@ -69,6 +71,7 @@ typedef struct {
     char *ids[MSK_API_MAX_IDS]; /* of the path, in its order */
     MskQuery *query;            /* (nullable) see msk_call_query() */
     MskJson *body;              /* (nullable) */
+    bool is_routine;            /* a repeated check-in, which is logged at debug level only */
 } MskApiCall;
 
 /** msk_call_clear: frees what the call owns. */

@@ -152,13 +152,15 @@ msk_api_notification_create(MskApiCall *call)
     g_autoptr(GString) payload = g_string_new(NULL);
     g_autoptr(GError) error = NULL;
     const json_t *fields = json_object_get(call->body, "notification");
-    const char *host = json_string_value(json_object_get(fields, "hostname"));
+    const char *hostname = json_string_value(json_object_get(fields, "hostname"));
+    g_autofree char *host = NULL;
     bool dated = msk_datetime_parse(json_string_value(json_object_get(fields, "generated_time")),
                                     &notification->generated_time_us);
 
     g_assert(dated); /* the schema has checked it */
     notification->type = g_strdup(json_string_value(json_object_get(fields, "type")));
-    if (!check_payload(call, notification->type, json_object_get(fields, "payload"))) {
+    if (!check_payload(call, notification->type, json_object_get(fields, "payload")) ||
+        !msk_api_identify_sender(call, hostname, &host)) {
         return;
     }
     msk_json_write(payload, json_object_get(fields, "payload"));

@@ -358,11 +358,17 @@ static void
 log_access(const MskApiCall *call, size_t size)
 {
     const MskHttpRequest *http = call->http;
+    g_autofree char *line = g_strdup_printf(
+        "%s \"%s %s %s\" status: %u len: %zu time: %.7f",
+        call->view.address == NULL ? http->client : call->view.address, http->method, http->target,
+        http->version, call->response->status, size,
+        (double) (g_get_monotonic_time() - http->received_mono_us) / G_USEC_PER_SEC);
 
-    log_info("%s \"%s %s %s\" status: %u len: %zu time: %.7f",
-             call->view.address == NULL ? http->client : call->view.address, http->method,
-             http->target, http->version, call->response->status, size,
-             (double) (g_get_monotonic_time() - http->received_mono_us) / G_USEC_PER_SEC);
+    if (call->is_routine) {
+        log_debug("%s", line);
+    } else {
+        log_info("%s", line);
+    }
 }
 
 void

@@ -138,6 +138,12 @@ msk_api_tls_credentials(const MskApiTls *self)
     return self->credentials;
 }
 
+const char *
+msk_api_tls_cert_file(const MskApiTls *self)
+{
+    return self->files.cert_file;
+}
+
 void
 msk_api_tls_follow(MskApiTls *self, MskHttpServer *server)
 {

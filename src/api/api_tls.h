@@ -27,7 +27,11 @@ MskApiTls *msk_api_tls_new(const MskTlsFiles *files, GError **error);
 /** msk_api_tls_credentials: Returns: (owned by @self) the present ones, to start a server with. */
 MskTlsCredentials *msk_api_tls_credentials(const MskApiTls *self);
 
-/** msk_api_tls_follow: passes new credentials to @server from now on. Free @self first. */
+/** msk_api_tls_cert_file: Returns: (owned by the creator's files) */
+const char *msk_api_tls_cert_file(const MskApiTls *self);
+
+/** msk_api_tls_follow: passes new credentials to @server from now on. The main loop must not
+ *  run once @server is freed. */
 void msk_api_tls_follow(MskApiTls *self, MskHttpServer *server);
 
 /** msk_api_tls_reload: reads the files now. After msk_api_tls_follow(). */

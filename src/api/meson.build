@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-api_dependencies = [openstack_dep, store_dep, bus_dep, cc.find_library('m')]
-api = static_library('api', 'api_call.c', 'api_events.c',
+api_dependencies = [openstack_dep, store_dep, system_dep, bus_dep, cc.find_library('m')]
+api = static_library('api', 'api_call.c', 'api_check_ins.c', 'api_events.c',
   'api_extensions.c', 'api_health.c', 'api_hosts.c', 'api_notifications.c', 'api_options.c',
-  'api_segments.c', 'api_service.c', 'api_storage.c',
+  'api_segments.c', 'api_service.c', 'check_in_desk.c',
   'api_tls.c', 'api_versions.c', 'api_vmoves.c', 'authenticate.c',
   'authorize.c', 'authtoken_options.c', 'caller.c', 'client_view.c', 'cors.c', 'fault.c', 'field.c',
   'inventory.c', 'json_body.c', 'json_schema.c', 'list_page.c', 'microversion.c',

@@ -35,7 +35,18 @@ void msk_api_notifications_list(MskApiCall *call);
 void msk_api_notification_show(MskApiCall *call);
 void msk_api_notification_create(MskApiCall *call);
 
+void msk_api_check_in_create(MskApiCall *call);
 void msk_api_storage_report_create(MskApiCall *call);
+
+/**
+ * msk_api_identify_sender: for a notification about @hostname. One of our monitors says which
+ * machine it runs on, and may then spell its host as in a check-in. Other callers get upstream's
+ * rule.
+ * @ret_host: (out) (transfer full) the name to look for.
+ *
+ * Returns: false when the call was answered.
+ */
+bool msk_api_identify_sender(MskApiCall *call, const char *hostname, char **ret_host);
 
 void msk_api_vmoves_list(MskApiCall *call);
 void msk_api_vmove_show(MskApiCall *call);

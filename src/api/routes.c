@@ -78,6 +78,8 @@ static const MskRoute routes[] = {
     {"GET", "notifications/{notification}/vmoves/{id}/edit", "edit", NOT_ALLOWED},
 
     /* The rule of notifications, so that the monitors' accounts need no change. */
+    {"POST", "check-ins", "create", POLICY("notifications:create"), msk_api_check_in_create,
+     &msk_schema_check_in_create, NULL},
     {"POST", "storage-reports", "create", POLICY("notifications:create"),
      msk_api_storage_report_create, &msk_schema_storage_report_create, NULL},
 };

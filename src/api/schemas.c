@@ -234,7 +234,7 @@ const MskSchema msk_schema_payload_vm = {
     .required = WORDS("instance_uuid", "vir_domain_event", "event"),
 };
 
-/* ---- storage reports ---------------------------------------------------------------------- */
+/* ---- check-ins and storage reports -------------------------------------------------------- */
 
 /* The handler checks the lists. A monitor of a later release may send more. */
 static const MskSchema anything = {0};
@@ -244,5 +244,12 @@ static const MskSchema storage_report = {
     .others = &anything,
     .required = WORDS("hostname", "storages"),
 };
+static const MskSchema check_in = {
+    OBJECT,
+    .fields = FIELDS({"hostname", &hostname}),
+    .others = &anything,
+    .required = WORDS("hostname"),
+};
 
+const MskSchema msk_schema_check_in_create = ONLY("check_in", check_in);
 const MskSchema msk_schema_storage_report_create = ONLY("storage_report", storage_report);

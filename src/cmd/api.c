@@ -11,6 +11,7 @@
 #include "api/api_tls.h"
 #include "api/authenticate.h"
 #include "api/authorize.h"
+#include "api/check_in_desk.h"
 #include "api/policy_rules.h"
 #include "base/error.h"
 #include "net/http_listen.h"
@@ -45,13 +46,15 @@ typedef struct {
 static void
 api_free(Api *self)
 {
-    msk_api_tls_free(self->tls);
     msk_http_server_free(self->server);
+    bool is_store_idle = msk_check_in_desk_free(self->settings.desk);
+
+    msk_api_tls_free(self->tls);
     msk_http_server_free(self->metrics);
     msk_compute_free(self->compute);
     msk_api_auth_free(self->settings.auth);
     msk_policy_free(self->policy);
-    msk_store_free(self->store);
+    msk_store_free(is_store_idle ? self->store : NULL);
     msk_bus_sender_free(self->hints);
     msk_event_notifier_free(self->events);
     g_free(self->wakeup_dir);
@@ -131,6 +134,11 @@ serve(Api *self, MskHttpServerOptions *options, GError **error)
              options->inherited_fd > 0 ? "the socket of the service manager," : options->address,
              msk_http_server_port(self->server), options->workers,
              self->tls != NULL ? ", TLS" : "");
+    g_autofree char *name =
+        g_strdup_printf("%s:%u", msk_config_string(self->config, "DEFAULT", "host"),
+                        msk_http_server_port(self->server));
+
+    msk_check_in_desk_open(self->settings.desk, name, self->tls);
     return true;
 }
 
@@ -211,6 +219,7 @@ start(MskProgram *program, GError **error)
         return false;
     }
     self->settings.store = self->store;
+    self->settings.desk = msk_check_in_desk_new(self->store);
     self->settings.compute = self->compute;
     self->settings.policy = self->policy;
     self->settings.wakeup_dir = self->wakeup_dir;

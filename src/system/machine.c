@@ -1,13 +1,43 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "system/machine.h"
 
-#include <glib.h>
 #include <netdb.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define ANY_PORT "9"
+#include "system/pidfd.h"
+
+#define ANY_PORT  "9"
+#define ID_LENGTH 32
+
+void
+msk_machine_read(MskMachine *ret)
+{
+    g_autofree char *machine_id = NULL;
+    g_autofree char *boot = msk_boot_id();
+
+    (void) g_file_get_contents("/etc/machine-id", &machine_id, NULL, NULL); /* containers lack it */
+    g_autofree char *text = g_strjoin(" ", "masakari-c", g_get_host_name(),
+                                      machine_id != NULL ? g_strstrip(machine_id) : "", NULL);
+
+    ret->id = g_compute_checksum_for_string(G_CHECKSUM_SHA256, text, -1);
+    ret->id[ID_LENGTH] = '\0';
+    ret->name = g_strcanon(g_strdup(*g_get_host_name() != '\0' ? g_get_host_name() : "localhost"),
+                           G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS ".-", '_');
+    ret->boot =
+        *boot == '\0' || g_str_equal(boot, "unknown")
+            ? g_uuid_string_random()
+            : g_strcanon(g_strndup(boot, 64), G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "-", '_');
+}
+
+void
+msk_machine_clear(MskMachine *self)
+{
+    g_clear_pointer(&self->id, g_free);
+    g_clear_pointer(&self->name, g_free);
+    g_clear_pointer(&self->boot, g_free);
+}
 
 bool
 msk_runs_in_pod(void)

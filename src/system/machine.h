@@ -7,7 +7,20 @@
  * Threads: any. Source: systemd's CONTAINER_INTERFACE.md for the variable "container".
  */
 
+#include <glib.h>
 #include <stdbool.h>
+
+/* What tells this machine, and its present boot, from others. */
+typedef struct {
+    char *id;   /* a digest of /etc/machine-id, which is confidential, and of the name */
+    char *name; /* the kernel's host name, as images are often copied with their machine ID */
+    char *boot; /* the kernel's boot ID; a random one where /proc does not show it */
+} MskMachine;
+
+/** msk_machine_read: Blocks (reads two small files). @ret: (out) */
+void msk_machine_read(MskMachine *ret);
+void msk_machine_clear(MskMachine *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskMachine, msk_machine_clear)
 
 /** msk_runs_in_pod: of Kubernetes. */
 bool msk_runs_in_pod(void);

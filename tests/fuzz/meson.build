@@ -3,6 +3,7 @@
 # clang and -Dfuzzing=true makes programs of libFuzzer, which tools/fuzz runs.
 fuzz_targets = {
   'browser_proxy': api_dep,
+  'check_in': store_dep,
   'cib_devices': cluster_dep,
   'config_value': config_dep,
   'crm_mon': cluster_dep,

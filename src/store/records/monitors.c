@@ -569,9 +569,9 @@ hand_over(Arrival *self, MskCheckInAnswer *ret)
     self->answer = (MskCheckInAnswer){0};
 }
 
-MskStoreResult
-msk_store_check_in(MskStore *self, MskCheckIn *check_in, MskStampBatch *batch,
-                   MskCheckInAnswer *ret, GError **error)
+static MskStoreResult
+receive(MskStore *self, MskCheckIn *check_in, MskStampBatch *batch, bool may_write,
+        MskCheckInAnswer *ret, GError **error)
 {
     g_auto(Arrival) arrival = {.check_in = check_in};
     MskStoreResult result = msk_store_look(self, judge_work, &arrival, error);
@@ -579,7 +579,7 @@ msk_store_check_in(MskStore *self, MskCheckIn *check_in, MskStampBatch *batch,
     if (result == MSK_STORE_DONE && !check_in->is_dry_run) {
         if (arrival.answer.effect == MSK_CHECK_IN_UNCHANGED && batch != NULL) {
             msk_stamp_batch_add(batch, arrival.last->id);
-        } else if (arrival.answer.effect != MSK_CHECK_IN_LATE) {
+        } else if (arrival.answer.effect != MSK_CHECK_IN_LATE && may_write) {
             result = msk_store_write(self, store_work, &arrival, error);
         }
     }
@@ -587,4 +587,18 @@ msk_store_check_in(MskStore *self, MskCheckIn *check_in, MskStampBatch *batch,
         hand_over(&arrival, ret);
     }
     return result;
+}
+
+MskStoreResult
+msk_store_check_in(MskStore *self, MskCheckIn *check_in, MskStampBatch *batch,
+                   MskCheckInAnswer *ret, GError **error)
+{
+    return receive(self, check_in, batch, true, ret, error);
+}
+
+MskStoreResult
+msk_store_check_in_judge(MskStore *self, MskCheckIn *check_in, MskStampBatch *batch,
+                         MskCheckInAnswer *ret, GError **error)
+{
+    return receive(self, check_in, batch, false, ret, error);
 }

@@ -48,6 +48,12 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskCheckInAnswer, msk_check_in_answer_clear)
 MskStoreResult msk_store_check_in(MskStore *self, MskCheckIn *check_in, MskStampBatch *batch,
                                   MskCheckInAnswer *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+/** msk_store_check_in_judge: the same without a write. The effect STORED then says that it has to
+ *  be stored. @batch: (nullable) NULL drops the stamp. */
+MskStoreResult msk_store_check_in_judge(MskStore *self, MskCheckIn *check_in, MskStampBatch *batch,
+                                        MskCheckInAnswer *ret,
+                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 /**
  * msk_store_senders_forget: removes the senders that have that host name, or belong to the host of
  * that name. One that still runs is back with its next check-in.

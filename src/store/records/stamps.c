@@ -55,6 +55,16 @@ msk_stamp_batch_add(MskStampBatch *self, int64_t id)
     g_mutex_unlock(&self->mutex);
 }
 
+bool
+msk_stamp_batch_is_empty(MskStampBatch *self)
+{
+    g_mutex_lock(&self->mutex);
+    bool is_empty = self->stamps->len == 0;
+
+    g_mutex_unlock(&self->mutex);
+    return is_empty;
+}
+
 static char *
 advance_many_sql(void)
 {

@@ -27,6 +27,8 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskStampBatch, msk_stamp_batch_free)
 /** msk_stamp_batch_add: the sender with the stamp @id has repeated its state just now. */
 void msk_stamp_batch_add(MskStampBatch *self, int64_t id);
 
+bool msk_stamp_batch_is_empty(MskStampBatch *self);
+
 /**
  * msk_store_stamps_write: empties @batch; after a failure its stamps are lost. However long the
  * write has to wait, no stamp is dated more than a second after it was added.

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * check_in_desk: the API's work for check-ins beside the requests. It writes the collected stamps
+ * each second, checks in for the API itself, and removes senders that have expired. It also lets
+ * only a few changed check-ins write at a time, so that a notification never queues behind
+ * thousands of them.
+ *
+ * Threads: stamps, enter and leave are for any thread; the others belong to the main loop.
+ */
+
+#include "api/api_tls.h"
+#include "store/records/monitors.h"
+
+typedef struct MskCheckInDesk MskCheckInDesk;
+
+/** msk_check_in_desk_new: @store: outlives it. */
+MskCheckInDesk *msk_check_in_desk_new(MskStore *store);
+
+/** msk_check_in_desk_open: the API listens now. @name: its host name and port.
+ *  @tls: (nullable) outlives the main loop. */
+void msk_check_in_desk_open(MskCheckInDesk *self, const char *name, const MskApiTls *tls);
+
+/**
+ * msk_check_in_desk_free: after the last request. Stores that the API has stopped, and blocks for
+ * that, at most two seconds. @self: (nullable)
+ *
+ * Returns: false if the database has not answered by then, so that the store must not be freed.
+ */
+bool msk_check_in_desk_free(MskCheckInDesk *self) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_check_in_desk_stamps: Returns: (owned by @self) */
+MskStampBatch *msk_check_in_desk_stamps(const MskCheckInDesk *self);
+
+/** msk_check_in_desk_enter: waits for a turn to write. Returns: false if too many are waiting, or
+ *  none has come within five seconds. */
+bool msk_check_in_desk_enter(MskCheckInDesk *self) G_GNUC_WARN_UNUSED_RESULT;
+void msk_check_in_desk_leave(MskCheckInDesk *self);
