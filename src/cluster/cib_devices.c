@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/cib_devices.h"
 
+#include "base/host_name.h"
 #include "base/number.h"
 #include "cluster/pacemaker_command.h"
 #include "fence/fence_agent.h"
@@ -35,6 +36,12 @@ typedef struct {
     GStrv devices;
 } Level;
 
+/* A host, and what one of its devices switches. */
+typedef struct {
+    char *host;
+    char *address;
+} Claim;
+
 struct MskCib {
     GHashTable *options;         /* of the cluster: name to value */
     GHashTable *node_attributes; /* "host\nname\nvalue", the host in lower case */
@@ -49,6 +56,9 @@ struct MskCib {
     GPtrArray *watchdogs;
     GHashTable *named_levels;
     GPtrArray *group_levels;
+
+    GPtrArray *claims;
+    GHashTable *claims_by_device; /* a network address to a GPtrArray of those Claims */
 };
 
 static void
@@ -78,6 +88,16 @@ level_free(void *data)
     g_free(self);
 }
 
+static void
+claim_free(void *data)
+{
+    Claim *self = data;
+
+    g_free(self->host);
+    g_free(self->address);
+    g_free(self);
+}
+
 void
 msk_cib_free(MskCib *self)
 {
@@ -92,6 +112,8 @@ msk_cib_free(MskCib *self)
         g_ptr_array_unref(self->watchdogs);
         g_hash_table_unref(self->named_levels);
         g_ptr_array_unref(self->group_levels);
+        g_hash_table_unref(self->claims_by_device);
+        g_ptr_array_unref(self->claims);
         g_free(self);
     }
 }
@@ -355,6 +377,8 @@ index_level(MskCib *self, Level *level)
     }
 }
 
+static void index_claims(MskCib *self);
+
 MskCib *
 msk_cib_parse(const char *text, size_t length, GError **error)
 {
@@ -372,6 +396,8 @@ msk_cib_parse(const char *text, size_t length, GError **error)
     self->watchdogs = g_ptr_array_new();
     self->named_levels = index_new();
     self->group_levels = g_ptr_array_new();
+    self->claims = g_ptr_array_new_with_free_func(claim_free);
+    self->claims_by_device = index_new();
     bool is_whole = msk_xml_read(text, length, roots, read_element, &reading, error);
 
     g_free(reading.node);
@@ -393,6 +419,7 @@ msk_cib_parse(const char *text, size_t length, GError **error)
     for (unsigned i = 0; i < self->levels->len; i++) {
         index_level(self, g_ptr_array_index(self->levels, i));
     }
+    index_claims(self);
     return g_steal_pointer(&self);
 }
 
@@ -756,18 +783,19 @@ add_level_to_plan(const MskCib *self, const GPtrArray *levels, unsigned index, c
     add_whole_level(plan, of_level);
 }
 
-MskFencePlan *
-msk_cib_power_plan(const MskCib *self, const char *host)
+static MskFencePlan *
+plan_of(const MskCib *self, const char *host)
 {
     g_autofree char *key = g_ascii_strdown(host, -1);
     g_autoptr(GPtrArray) levels = levels_of(self, host, key);
+    g_autoptr(GPtrArray) candidates = candidates_of(self, key);
     MskFencePlan *plan = msk_fence_plan_new();
 
     for (unsigned index = 1; levels->len > 0 && index <= MAX_LEVEL; index++) {
         add_level_to_plan(self, levels, index, host, plan);
     }
-    for (unsigned i = 0; levels->len == 0 && i < self->resources->len; i++) {
-        const Resource *resource = g_ptr_array_index(self->resources, i);
+    for (unsigned i = 0; levels->len == 0 && i < candidates->len; i++) {
+        const Resource *resource = g_ptr_array_index(candidates, i);
         g_autoptr(MskFenceDevice) device = may_fence(resource, key) && switches_power(resource)
                                                ? device_for(resource, host, key, false)
                                                : NULL;
@@ -777,4 +805,96 @@ msk_cib_power_plan(const MskCib *self, const char *host)
         }
     }
     return plan;
+}
+
+/* ---- devices that two hosts share -------------------------------------------------------- */
+
+/* Returns: (transfer full) the address without its plug. */
+static char *
+device_key(const char *address)
+{
+    return g_ascii_strdown(address, (gssize) strcspn(address, " "));
+}
+
+static void
+add_claims(MskCib *self, const char *host)
+{
+    g_autoptr(MskFencePlan) plan = plan_of(self, host);
+
+    for (unsigned i = 0; i < plan->devices->len; i++) {
+        char *address = msk_fence_device_address(g_ptr_array_index(plan->devices, i));
+
+        if (address != NULL) {
+            g_autofree char *key = device_key(address);
+            Claim *claim = g_new0(Claim, 1);
+
+            *claim = (Claim){g_strdup(host), address};
+            g_ptr_array_add(self->claims, claim);
+            index_add(self->claims_by_device, key, claim);
+        }
+    }
+}
+
+/* A host that neither a device nor a level names is its own plug, which no other host has. */
+static void
+index_claims(MskCib *self)
+{
+    GHashTableIter iter;
+    void *host = NULL;
+
+    g_hash_table_iter_init(&iter, self->listed_devices);
+    while (g_hash_table_iter_next(&iter, &host, NULL)) {
+        if (*(const char *) host != '\0') {
+            add_claims(self, host);
+        }
+    }
+    g_hash_table_iter_init(&iter, self->named_levels);
+    while (g_hash_table_iter_next(&iter, &host, NULL)) {
+        if (!g_hash_table_contains(self->listed_devices, host)) {
+            add_claims(self, host);
+        }
+    }
+}
+
+/* A list may have one host both with and without its domain. */
+static void
+distrust_if_shared(const MskCib *self, const char *host, MskFenceDevice *device)
+{
+    g_autofree char *address = msk_fence_device_address(device);
+    g_autofree char *key = address != NULL ? device_key(address) : NULL;
+    const GPtrArray *claims = key != NULL ? g_hash_table_lookup(self->claims_by_device, key) : NULL;
+
+    for (unsigned i = 0; claims != NULL && i < claims->len && device->distrust == NULL; i++) {
+        const Claim *other = g_ptr_array_index(claims, i);
+
+        if (msk_fence_addresses_overlap(address, other->address) &&
+            !msk_host_name_equal(other->host, host)) {
+            device->trust = MSK_DEVICE_SHARED;
+            device->distrust = g_strdup_printf(
+                "%s %s, Pacemaker's fence device of host %s, may switch host %s too", device->agent,
+                address, host, other->host);
+        }
+    }
+}
+
+MskFencePlan *
+msk_cib_power_plan(const MskCib *self, const char *host)
+{
+    MskFencePlan *plan = plan_of(self, host);
+
+    for (unsigned i = 0; i < plan->devices->len; i++) {
+        distrust_if_shared(self, host, g_ptr_array_index(plan->devices, i));
+    }
+    return plan;
+}
+
+bool
+msk_cib_plan_is_shared(const MskFencePlan *plan)
+{
+    for (unsigned i = 0; i < plan->devices->len; i++) {
+        if (((const MskFenceDevice *) g_ptr_array_index(plan->devices, i))->distrust != NULL) {
+            return true;
+        }
+    }
+    return false;
 }

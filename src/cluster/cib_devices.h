@@ -66,7 +66,12 @@ MskCibFencing msk_cib_fencing_of(const MskCib *self, const char *host);
 /**
  * msk_cib_power_plan: the devices for msk_fence_query_power(). A fencing level is left out when
  * one of its power devices cannot be queried. Without levels, all devices of the host form one.
+ * A device that may switch another host too has its distrust set, and so counts as failed.
  *
  * Returns: (transfer full) without devices when none can be queried.
  */
 MskFencePlan *msk_cib_power_plan(const MskCib *self, const char *host);
+
+/** msk_cib_plan_is_shared: whether a device of such a plan is distrusted. Pacemaker would use it
+ *  all the same, so its fencing of that host proves nothing. */
+bool msk_cib_plan_is_shared(const MskFencePlan *plan);

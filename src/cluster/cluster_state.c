@@ -12,6 +12,7 @@ host_free(void *data)
     g_free(self->id);
     g_free(self->device);
     g_free(self->note);
+    g_free(self->devices_cause);
     g_free(self);
 }
 

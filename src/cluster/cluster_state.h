@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "fence/proof.h"
+#include "store/records/check_in.h"
 
 typedef enum {
     MSK_NODE_UNKNOWN, /* it may live: it is joining, about to be fenced, or without Pacemaker */
@@ -39,6 +40,8 @@ typedef struct {
     MskProof fencing; /* the last one in Pacemaker's history, dated by the clock of some member */
     MskProof power;   /* while down: its fence devices have reported that it is off */
     char *note;       /* (nullable) what its monitor wrote for the others */
+    MskDevicesState devices; /* what monitor/hosts/device_round.h has found */
+    char *devices_cause;     /* (nullable) */
 } MskClusterHost;
 
 typedef struct {

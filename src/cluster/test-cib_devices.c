@@ -165,6 +165,40 @@ test_options(void)
 }
 
 static void
+test_shared(void)
+{
+#define H1             PAIR("pcmk_host_list", "h1")
+#define IPMI(id, more) NAMED(id, "fence_ipmilan", more)
+    static const struct {
+        const char *resources;
+        const char *levels;
+        bool is_shared; /* a device of h3 */
+    } cases[] = {
+        {BMC IPMI("c", H1 PAIR("ip", "b")), "", true},
+        {BMC IPMI("c", H1 PAIR("ipaddr", "b") PAIR("ipport", "623")), "", true},
+        {BMC IPMI("c", H1 PAIR("ip", "c")), "", false},
+        {BMC IPMI("c", H1 PAIR("ip", "b") PAIR("ipport", "6231")), "", false},
+        {BMC IPMI("c", PAIR("ip", "b")), LEVEL("target='h1'", "1", "c"), true},
+        {IPMI("c", PAIR("pcmk_host_list", "h1 h3") PAIR("ip", "b")), "", true},
+        {IPMI("c", PAIR("pcmk_host_list", "h3, h3.example.org") PAIR("ip", "b")), "", false},
+        {DEVICE("fence_apc", PAIR("pcmk_host_map", "h1:1;h3:1") PAIR("ip", "p")), "", true},
+        {DEVICE("fence_apc", PAIR("pcmk_host_map", "h1:1;h3:11") PAIR("ip", "p")), "", false},
+        {DEVICE("fence_apc", PAIR("pcmk_host_list", "h1 h3") PAIR("ip", "p")), "", false},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_autofree char *text = cib_text("", cases[i].resources, cases[i].levels);
+        g_autoptr(MskCib) cib = msk_cib_parse(text, strlen(text), NULL);
+        g_autoptr(MskFencePlan) plan = msk_cib_power_plan(cib, "h3");
+
+        g_test_message("case %zu", i);
+        g_assert_cmpuint(plan->devices->len, >, 0);
+        g_assert_cmpint(msk_cib_plan_is_shared(plan), ==, cases[i].is_shared);
+        g_assert_true(msk_cib_fencing_of(cib, "h3").has_device);
+    }
+}
+
+static void
 test_cut_short(void)
 {
     g_autofree char *text = cib_text("", rows[1].resources, "");
@@ -183,6 +217,7 @@ main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/cib_devices/devices", test_devices);
+    g_test_add_func("/cib_devices/shared", test_shared);
     g_test_add_func("/cib_devices/cut_short", test_cut_short);
     g_test_add_func("/cib_devices/options", test_options);
     return g_test_run();
