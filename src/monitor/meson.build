@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 monitor = static_library('monitor', 'common/api_access.c', 'common/api_access_options.c',
-  'common/check.c', 'common/disk.c', 'common/host_listing.c', 'common/monitor.c',
-  'common/notifier.c', 'common/report.c',
+  'common/check.c', 'common/check_in_sender.c', 'common/disk.c', 'common/host_listing.c',
+  'common/monitor.c', 'common/notifier.c', 'common/report.c',
   'common/spool.c', 'guest/guest_monitor.c', 'hosts/cluster_driver.c', 'hosts/consul_driver.c',
   'hosts/health_matrix.c', 'hosts/host_decision.c', 'hosts/host_memory.c', 'hosts/host_monitor.c',
   'hosts/host_options.c', 'hosts/kubernetes_driver.c', 'hosts/monitor_notes.c',

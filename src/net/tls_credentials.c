@@ -82,6 +82,32 @@ read_certificate(MskTlsCredentials *self, const char *path, char *pem, GError **
     return true;
 }
 
+int64_t
+msk_tls_file_expiry_us(const char *path, bool is_bundle)
+{
+    g_autoptr(SecretText) pem = read_pem("a certificate", path, NULL); /* it may have the key too */
+    gnutls_x509_crt_t *list = NULL;
+    unsigned n_certs = 0;
+    int64_t expiry_s = 0;
+
+    if (pem == NULL) {
+        return 0;
+    }
+    const gnutls_datum_t data = datum(pem);
+
+    if (gnutls_x509_crt_list_import2(&list, &n_certs, &data, GNUTLS_X509_FMT_PEM, 0) < 0) {
+        return 0;
+    }
+    for (unsigned i = 0; i < n_certs; i++) {
+        if (i == 0 || is_bundle) {
+            expiry_s = MAX(expiry_s, (int64_t) gnutls_x509_crt_get_expiration_time(list[i]));
+        }
+        gnutls_x509_crt_deinit(list[i]);
+    }
+    gnutls_free(list);
+    return expiry_s * G_USEC_PER_SEC;
+}
+
 static bool
 load_pair(MskTlsCredentials *self, const MskTlsFiles *files, GError **error)
 {

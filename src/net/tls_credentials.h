@@ -50,6 +50,14 @@ const char *msk_tls_credentials_subject(const MskTlsCredentials *self);
 int64_t msk_tls_credentials_expiry_us(const MskTlsCredentials *self);
 
 /**
+ * msk_tls_file_expiry_us: when the first certificate of a PEM file expires. Blocks.
+ * @is_bundle: it lists authorities, of which one is enough, so the latest time counts.
+ *
+ * Returns: 0 if the file cannot be read or has no certificate.
+ */
+int64_t msk_tls_file_expiry_us(const char *path, bool is_bundle);
+
+/**
  * msk_tls_credentials_apply:
  * @session: a gnutls_session_t of a server, before its handshake; @self outlives it.
  *

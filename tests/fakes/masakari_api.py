@@ -11,6 +11,9 @@ What it answers is in DIRECTORY/mode, read at each request: a list of words, one
 comes, of which the last one stays. A word is a status such as 202 or 409, "maintenance" (409 for
 a host on maintenance), "hang" (no answer), "die" (breaks off within the answer), "garbage" (no
 HTTP) or "huge" (an answer without an end).
+
+Check-ins and storage reports go to DIRECTORY/check-ins.jsonl instead: {"path", "body"}. They are
+accepted, unless DIRECTORY/check-in-mode has another status, or "hang", for the check-ins.
 """
 import http.server
 import json
@@ -54,10 +57,26 @@ class Handler(http.server.BaseHTTPRequestHandler):
         """The greeting."""
         self.answer(200, b"{}")
 
+    def take_check_in(self, body):
+        """A check-in, or a storage report."""
+        mode = self.directory / "check-in-mode"
+        word = mode.read_text(encoding="ascii") if mode.exists() else "200"
+        with LOCK, open(self.directory / "check-ins.jsonl", "a", encoding="utf-8") as log:
+            log.write(json.dumps({"path": self.path, "body": json.loads(body)}) + "\n")
+        if self.path.endswith("/storage-reports"):
+            self.answer(204, b"")
+        elif word == "hang":
+            time.sleep(3600)
+        else:
+            self.answer(int(word or "200"), b'{"check_in": {"status": "ok"}}')
+
     def do_POST(self):
         """A notification."""
         now = time.time()
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if self.path.endswith(("/check-ins", "/storage-reports")):
+            self.take_check_in(body)
+            return
         word = self.next_word()
         with LOCK, open(self.directory / "posts.jsonl", "a", encoding="utf-8") as log:
             log.write(json.dumps({"t": now, "status": word, "path": self.path,

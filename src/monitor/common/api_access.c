@@ -16,6 +16,7 @@
 enum { RENEWAL_POLL_S = 10 }; /* shorter than a token's remaining lifetime at renewal */
 
 struct MskApiAccess {
+    char *denial;   /* (nullable) */
     char *endpoint; /* (nullable) */
     char *version;
     char *interface;
@@ -127,6 +128,9 @@ on_job_done(void *data)
 
     self->is_requesting = false;
     job_free(job);
+    g_free(self->denial);
+    self->denial =
+        g_error_matches(error, MSK_ERROR, MSK_ERROR_DENIED) ? g_strdup(error->message) : NULL;
     if (token != NULL) {
         g_autofree char *endpoint = NULL;
 
@@ -229,6 +233,7 @@ msk_api_access_free(MskApiAccess *self)
     g_free(self->version);
     g_free(self->interface);
     g_free(self->region);
+    g_free(self->denial);
     g_free(self);
 }
 
@@ -274,6 +279,12 @@ msk_api_access_reject(MskApiAccess *self, const char *token)
     self->was_refused = true;
     msk_keystone_session_reject(self->session, used);
     return again;
+}
+
+const char *
+msk_api_access_denial(const MskApiAccess *self)
+{
+    return self->denial;
 }
 
 void

@@ -98,5 +98,9 @@ bool msk_api_access_get(MskApiAccess *self, MskApiTarget *ret) G_GNUC_WARN_UNUSE
  */
 bool msk_api_access_reject(MskApiAccess *self, const char *token);
 
+/** msk_api_access_denial: Returns: (nullable) (owned by @self) why Keystone has refused the last
+ *  request for a token. The present token may still be valid. */
+const char *msk_api_access_denial(const MskApiAccess *self);
+
 /** msk_api_access_accepted: the API accepted the token. */
 void msk_api_access_accepted(MskApiAccess *self);

@@ -16,7 +16,7 @@ enum {
     TIMEOUT_S = 30,
     MAX_TIMEOUT_S = 3600,
     MAX_ANSWER_BYTES = 16 * 1024 * 1024, /* a large cloud's catalogue, or a segment's hosts */
-    MAX_CONNECTIONS = 8,                 /* while several notifications are being sent */
+    MAX_CONNECTIONS = 10,                /* eight notifications, beside a check-in and a query */
     MAX_KEPT = 1,                        /* afterwards, since thousands of monitors share the API */
 };
 

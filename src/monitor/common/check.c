@@ -2,9 +2,12 @@
 #include "base/error.h"
 #include "config/log_mask.h"
 #include "monitor/common/api_access.h"
+#include "monitor/common/check_in_sender.h"
 #include "monitor/common/monitor.h"
 
 #include <stdarg.h>
+
+#define MAX_CLOCK_OFFSET_S 5
 
 void
 msk_check_say(const char *format, ...)
@@ -60,8 +63,60 @@ find_target(const MskApiAccessOptions *options, MskApiTarget *ret, GError **erro
     return true;
 }
 
+/* A dry run of a check-in, of which the API stores nothing. */
 static bool
-check_api(const MskConfig *config, GError **error)
+check_name(const MskMonitorKind *kind, const char *hostname, MskHttpClient *session,
+           const MskApiTarget *target, GError **error)
+{
+    g_auto(MskMachine) machine = {0};
+    g_auto(MskHttpAnswer) answer = {0};
+    g_auto(MskCheckInVerdict) verdict = {0};
+
+    msk_machine_read(&machine);
+    g_autoptr(MskCheckIn) check_in = msk_monitor_new_check_in(kind, hostname, &machine);
+
+    check_in->is_dry_run = true;
+    g_autofree char *body = msk_check_in_body(check_in);
+    g_autofree char *token = g_strconcat("X-Auth-Token: ", target->token, NULL);
+    g_autofree char *url = g_strconcat(target->endpoint, "/check-ins", NULL);
+    const char *const headers[] = {token, "Accept: application/json",
+                                   "Content-Type: application/json", NULL};
+
+    if (!msk_http_client_send(
+            session,
+            &(MskHttpClientRequest){.method = "POST", .url = url, .headers = headers, .body = body},
+            &answer, error)) {
+        return false;
+    }
+    if (answer.status == 404 || answer.status == 405) {
+        msk_check_say("The API takes no check-ins, so the host's name is not verified.");
+        return true;
+    }
+    if (answer.status != 200) {
+        g_set_error(error, MSK_ERROR,
+                    answer.status == 401 || answer.status == 403 ? MSK_ERROR_DENIED
+                                                                 : MSK_ERROR_UNAVAILABLE,
+                    "the API answered POST %s with %u: %.300s", url, answer.status, answer.body);
+        return false;
+    }
+    msk_check_in_verdict_read(&answer, check_in->kind, &verdict);
+    if (ABS(verdict.clock_offset_s) > MAX_CLOCK_OFFSET_S) {
+        msk_check_say("This host's clock differs from the database's by %+" G_GINT64_FORMAT
+                      " s; check NTP.",
+                      verdict.clock_offset_s);
+    }
+    if (verdict.problem != NULL) {
+        g_set_error_literal(error, MSK_ERROR, MSK_ERROR_NOT_FOUND, verdict.problem);
+        return false;
+    }
+    if (verdict.host != NULL) {
+        msk_check_say("The API knows this host as %s in its segment.", verdict.host);
+    }
+    return true;
+}
+
+static bool
+check_api(const MskMonitorKind *kind, const MskConfig *config, GError **error)
 {
     MskApiAccessOptions options;
     g_auto(MskApiTarget) target = {0};
@@ -91,7 +146,8 @@ check_api(const MskConfig *config, GError **error)
         return false;
     }
     msk_check_say("The API answers, and accepts the credentials in [api].");
-    return true;
+    return check_name(kind, msk_config_string(config, "DEFAULT", "hostname"), session, &target,
+                      error);
 }
 
 /* ---- undelivered notifications -------------------------------------------------------------- */
@@ -127,7 +183,7 @@ msk_monitor_check(const MskMonitorKind *kind, MskConfig *config, GError **error)
     bool sees;
 
     msk_check_say("This host reports as %s.", msk_config_string(config, "DEFAULT", "hostname"));
-    if (!check_api(config, &api_error)) {
+    if (!check_api(kind, config, &api_error)) {
         msk_check_say("Notifications cannot be delivered now: %s", api_error->message);
     }
     check_spool(kind, config);

@@ -2,7 +2,11 @@
 #include "monitor/common/monitor.h"
 
 #include "base/error.h"
+#include "base/file.h"
+#include "monitor/common/check_in_sender.h"
 #include "monitor/common/notifier.h"
+#include "net/tls_credentials.h"
+#include "system/systemd_unit.h"
 
 #define LOG_NAME "masakari.monitor"
 #include "base/log.h"
@@ -10,6 +14,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 
 enum {
     DISK_RETRY_MS = 5000,
@@ -17,12 +23,25 @@ enum {
     RELEASE_MS = 5000,
     DRAIN_MS = 2000,
     DRAIN_POLL_MS = 20,
+    MIN_FREE_BYTES = 65536,
 };
+
+/* A certificate file of [api]. */
+typedef struct {
+    char *path; /* (nullable) */
+    bool is_authority;
+    struct timespec changed; /* of the version that was read */
+    int64_t expiry_us;       /* 0: unknown */
+} Certificate;
 
 struct MskMonitor {
     const MskMonitorKind *kind;
     void *watch; /* NULL until the kind's start has returned */
     char *hostname;
+    char *previous_hostname; /* (nullable) of the last run, if it differs */
+    MskMachine machine;
+    Certificate certificates[2];
+    MskCheckInSender *check_ins;
     char *state_dir;
     bool has_state_dir; /* it was writable at the start */
     int lock_fd;        /* -1 if the disk is full or read-only */
@@ -176,6 +195,23 @@ refused(const MskReport *report, void *data)
 static const MskNotifierCallbacks notifier_callbacks = {
     .recheck = recheck, .settled = settled, .refused = refused, .deferred = deferred};
 
+/* The API forgets the monitor of the previous name. */
+static void
+remember_hostname(MskMonitor *self)
+{
+    g_autofree char *path = g_build_filename(self->state_dir, "hostname", NULL);
+    size_t length = 0;
+    g_autofree char *last = msk_file_read(path, MSK_MAX_NAME_BYTES + 1, &length, NULL);
+
+    if (g_strcmp0(last, self->hostname) == 0) {
+        return;
+    }
+    if (msk_check_in_is_name(last, MSK_MAX_NAME_BYTES)) {
+        self->previous_hostname = g_steal_pointer(&last);
+    }
+    msk_disk_put(self->disk, path, g_strdup(self->hostname));
+}
+
 static bool
 open_notifier(MskMonitor *self, const MskConfig *config, GError **error)
 {
@@ -183,7 +219,11 @@ open_notifier(MskMonitor *self, const MskConfig *config, GError **error)
     g_autofree char *spool_dir = g_build_filename(self->state_dir, "spool", NULL);
     g_autofree char *user_agent =
         g_strdup_printf("masakari-%s masakari-c/%s", kind->name, MSK_VERSION);
-    const MskNotifierOptions notifier = {
+    g_autofree char *sender =
+        g_strjoin(" ", kind->name, self->machine.id, self->machine.boot, NULL);
+    MskNotifierOptions notifier = {
+        .hostname = self->hostname,
+        .sender = sender,
         .retry_max = (unsigned) CLAMP(msk_config_int(config, kind->retry_group, kind->retry_max), 0,
                                       1000000),
         .retry_interval_s = (unsigned) CLAMP(
@@ -203,6 +243,13 @@ open_notifier(MskMonitor *self, const MskConfig *config, GError **error)
     if (self->has_state_dir && !take_lock(self, error)) {
         return false;
     }
+    if (self->has_state_dir) {
+        remember_hostname(self);
+    }
+    notifier.previous_hostname = self->previous_hostname;
+    self->certificates[0] = (Certificate){.path = g_strdup(access.http.certfile)};
+    self->certificates[1] = (Certificate){
+        .path = access.http.insecure ? NULL : g_strdup(access.http.cafile), .is_authority = true};
     self->spool = msk_spool_open(spool_dir, &limits, self->disk);
     self->notifier =
         msk_notifier_new(&notifier, &access, self->spool, &notifier_callbacks, self, error);
@@ -215,6 +262,107 @@ state_dir_of(const MskMonitorKind *kind, const MskConfig *config)
     return g_build_filename(msk_config_string(config, "DEFAULT", "state_path"), kind->name, NULL);
 }
 
+/* ---- check-ins ------------------------------------------------------------------------------ */
+
+MskCheckIn *
+msk_monitor_new_check_in(const MskMonitorKind *kind, const char *hostname,
+                         const MskMachine *machine)
+{
+    MskCheckIn *check_in =
+        msk_check_in_new(msk_sender_kind_parse(kind->name), hostname, machine->id, machine->boot);
+
+    check_in->machine_name = g_strdup(machine->name);
+    check_in->version = g_strdup(MSK_VERSION);
+    return check_in;
+}
+
+static void
+describe_certificate(Certificate *self, MskCheckIn *check_in)
+{
+    struct stat status;
+
+    if (self->path == NULL || stat(self->path, &status) != 0 || !S_ISREG(status.st_mode)) {
+        return;
+    }
+    if (status.st_ctim.tv_sec != self->changed.tv_sec ||
+        status.st_ctim.tv_nsec != self->changed.tv_nsec) {
+        self->changed = status.st_ctim;
+        self->expiry_us = msk_tls_file_expiry_us(self->path, self->is_authority);
+    }
+    if (self->expiry_us > 0) {
+        g_autofree char *name = g_strdup_printf("the %s certificate in %s",
+                                                self->is_authority ? "CA" : "client", self->path);
+
+        msk_check_in_add_certificate(check_in, name, (MskWallTime){self->expiry_us});
+    }
+}
+
+static void
+describe_disk(const MskMonitor *self, MskCheckIn *check_in)
+{
+    struct statvfs status;
+    bool is_writable = faccessat(AT_FDCWD, self->state_dir, W_OK, AT_EACCESS) == 0;
+    bool is_full =
+        statvfs(self->state_dir, &status) == 0 && status.f_blocks > 0 &&
+        (geteuid() == 0 ? status.f_bfree : status.f_bavail) * status.f_frsize < MIN_FREE_BYTES;
+
+    if (is_full || !is_writable || msk_disk_n_failed(self->disk) > 0) {
+        g_autofree char *cause =
+            g_strdup_printf("%s %s, so a restart loses its undelivered notifications",
+                            self->state_dir, is_full ? "is on a full disk" : "cannot be written");
+
+        msk_check_in_add_problem(check_in, MSK_PROBLEM_DISK_FULL, cause,
+                                 "free some space, or make [DEFAULT] state_path writable");
+    }
+}
+
+static MskCheckIn *
+introduce(const MskMonitor *self)
+{
+    MskCheckIn *check_in = msk_monitor_new_check_in(self->kind, self->hostname, &self->machine);
+
+    check_in->previous_hostname = g_strdup(self->previous_hostname);
+    return check_in;
+}
+
+static MskCheckIn *
+describe(void *data)
+{
+    MskMonitor *self = data;
+    MskCheckIn *check_in = introduce(self);
+
+    msk_notifier_describe(self->notifier, check_in);
+    describe_disk(self, check_in);
+    for (size_t i = 0; i < G_N_ELEMENTS(self->certificates); i++) {
+        describe_certificate(&self->certificates[i], check_in);
+    }
+    self->kind->describe(self->watch, check_in);
+    return check_in;
+}
+
+static void
+say_goodbye(MskMonitor *self)
+{
+    MskCheckIn *last = introduce(self);
+
+    last->is_shutting_down = msk_systemd_is_shutting_down();
+    msk_check_in_sender_stop(self->check_ins, last);
+}
+
+void
+msk_monitor_review(MskMonitor *self)
+{
+    msk_check_in_sender_review(self->check_ins, false);
+}
+
+void
+msk_monitor_check_in_soon(MskMonitor *self)
+{
+    msk_check_in_sender_review(self->check_ins, true);
+}
+
+/* ---- use ------------------------------------------------------------------------------------ */
+
 MskMonitor *
 msk_monitor_new(const MskMonitorKind *kind, MskConfig *config, GError **error)
 {
@@ -224,17 +372,17 @@ msk_monitor_new(const MskMonitorKind *kind, MskConfig *config, GError **error)
     self->lock_fd = -1;
     self->hostname = g_strdup(msk_config_string(config, "DEFAULT", "hostname"));
     self->state_dir = state_dir_of(kind, config);
+    msk_machine_read(&self->machine);
     if (!open_notifier(self, config, error)) {
         return NULL;
     }
+    self->check_ins = msk_check_in_sender_new(self->notifier, describe, self);
     if (!kind->releases) {
         self->release_source = g_timeout_add(RELEASE_MS, on_release, self);
     }
     self->watch = kind->start(self, config, error);
     return self->watch != NULL ? g_steal_pointer(&self) : NULL;
 }
-
-/* ---- use ------------------------------------------------------------------------------------ */
 
 MskReport *
 msk_monitor_new_report(const MskMonitor *self, const char *type, const char *subject,
@@ -275,13 +423,7 @@ msk_monitor_withdraw(MskMonitor *self, const char *subject,
 bool
 msk_monitor_get(MskMonitor *self, const char *path, MskHttpDone done, void *data)
 {
-    return msk_notifier_request(self->notifier, path, NULL, done, data);
-}
-
-bool
-msk_monitor_post(MskMonitor *self, const char *path, const char *body, MskHttpDone done, void *data)
-{
-    return msk_notifier_request(self->notifier, path, body, done, data);
+    return msk_notifier_request(self->notifier, path, NULL, done, data) != NULL;
 }
 
 void
@@ -322,7 +464,7 @@ on_drain_poll(void *data)
     MskMonitor *self = data;
     unsigned n_waiting = msk_notifier_n_waiting(self->notifier);
     bool is_closed = self->kind->is_closed == NULL || self->kind->is_closed(self->watch);
-    bool finished = n_waiting == 0 && is_closed;
+    bool finished = n_waiting == 0 && is_closed && !msk_check_in_sender_is_busy(self->check_ins);
 
     if (g_get_monotonic_time() < self->drain_until_mono_us &&
         !(finished && self->drain_last_poll)) {
@@ -343,10 +485,11 @@ msk_monitor_drain(MskMonitor *self, void (*done)(void *data), void *data)
 {
     self->drained = done;
     self->drained_data = data;
-    self->drain_until_mono_us = g_get_monotonic_time() + (int64_t) DRAIN_MS * 1000;
     if (self->kind->close != NULL) {
         self->kind->close(self->watch);
     }
+    say_goodbye(self);
+    self->drain_until_mono_us = g_get_monotonic_time() + (int64_t) DRAIN_MS * 1000;
     if (self->drain_source == 0) {
         self->drain_source = g_timeout_add(DRAIN_POLL_MS, on_drain_poll, self);
     }
@@ -372,6 +515,7 @@ msk_monitor_free(MskMonitor *self)
     if (self->watch != NULL) {
         self->kind->free(self->watch);
     }
+    msk_check_in_sender_free(self->check_ins);
     msk_notifier_free(self->notifier);
     if (self->disk != NULL && !msk_disk_flush(self->disk, DISK_FLUSH_MS) && self->has_state_dir) {
         log_warning("undelivered notifications or the last known states could not be written to "
@@ -384,5 +528,10 @@ msk_monitor_free(MskMonitor *self)
     }
     g_free(self->state_dir);
     g_free(self->hostname);
+    g_free(self->previous_hostname);
+    msk_machine_clear(&self->machine);
+    for (size_t i = 0; i < G_N_ELEMENTS(self->certificates); i++) {
+        g_free(self->certificates[i].path);
+    }
     g_free(self);
 }

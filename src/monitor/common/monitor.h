@@ -3,9 +3,10 @@
 
 /*
  * monitor: the parts that all monitors share: an exclusive state directory, the spool of
- * undelivered notifications, and the connection to the API.
+ * undelivered notifications, the connection to the API, and the check-ins.
  *
  * <state_path>/<name>/lock     held while the monitor runs
+ * <state_path>/<name>/hostname the name of its last run
  * <state_path>/<name>/spool/   undelivered notifications
  *
  * To add a monitor, define an MskMonitorKind and a main() that passes it to msk_monitor_main()
@@ -20,6 +21,8 @@
 #include "monitor/common/disk.h"
 #include "monitor/common/report.h"
 #include "net/http_client.h"
+#include "store/records/check_in.h"
+#include "system/machine.h"
 
 #include <jansson.h>
 
@@ -58,6 +61,10 @@ typedef struct {
      * sent, and before any report is repeated. It must not submit or outdate reports.
      */
     MskReportTruth (*recheck)(const MskReport *report, void *watch);
+
+    /** describe: adds what the monitor sees, and what it cannot see, to a check-in. It must not
+     *  block. The monitor calls msk_monitor_review() when that may have changed. */
+    void (*describe)(void *watch, MskCheckIn *check_in);
 
     /** settled: (nullable) the API accepted the report, or has it already. */
     void (*settled)(const MskReport *report, void *watch);
@@ -100,7 +107,8 @@ void msk_monitor_add_options(MskConfigSchema *schema);
 MskMonitor *msk_monitor_new(const MskMonitorKind *kind, MskConfig *config, GError **error);
 
 /**
- * msk_monitor_drain: waits at most two seconds for undelivered reports.
+ * msk_monitor_drain: says that the monitor stops, and waits at most two seconds for that and for
+ * undelivered reports.
  * @done: called once, from the main loop.
  */
 void msk_monitor_drain(MskMonitor *self, void (*done)(void *data), void *data);
@@ -149,12 +157,14 @@ bool msk_monitor_outdate(MskMonitor *self, const char *subject,
  */
 bool msk_monitor_get(MskMonitor *self, const char *path, MskHttpDone done, void *data);
 
-/** msk_monitor_post: the same with a JSON @body, which is neither spooled nor repeated. */
-bool msk_monitor_post(MskMonitor *self, const char *path, const char *body, MskHttpDone done,
-                      void *data);
-
-/** msk_monitor_renew_token: the API has answered one of these two with 401. */
+/** msk_monitor_renew_token: the API has answered such a request with 401. */
 void msk_monitor_renew_token(MskMonitor *self);
+
+/** msk_monitor_review: checks in soon if the kind's describe says something new. */
+void msk_monitor_review(MskMonitor *self);
+
+/** msk_monitor_check_in_soon: the same after a change that a comparison might not show. */
+void msk_monitor_check_in_soon(MskMonitor *self);
 
 /**
  * msk_monitor_release: allows the reports of an earlier run to be sent. Call it once recheck
@@ -171,9 +181,13 @@ const char *msk_monitor_state_dir(const MskMonitor *self);
 /** msk_monitor_disk: Returns: (owned by @self) the writer for those files. */
 MskDisk *msk_monitor_disk(const MskMonitor *self);
 
+/** msk_monitor_new_check_in: Returns: (transfer full) one that only says who sends it. */
+MskCheckIn *msk_monitor_new_check_in(const MskMonitorKind *kind, const char *hostname,
+                                     const MskMachine *machine);
+
 /**
- * msk_monitor_check: --check: the host's name, whether the API can be reached, the reports that
- * wait for it, then the kind's own check.
+ * msk_monitor_check: --check: whether the API can be reached and accepts the host's name, the
+ * reports that wait for it, then the kind's own check.
  *
  * Blocks. @error: the first problem found.
  */

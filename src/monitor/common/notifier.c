@@ -38,6 +38,10 @@ typedef struct {
 struct MskNotifier {
     char *endpoint; /* (nullable) where the last call went, for messages */
     MskApiAccess *access;
+    const char *hostname;
+    const char *previous_hostname; /* (nullable) */
+    char *sender_header;
+    char *refusal; /* (nullable) why the API has failed the last notification */
     unsigned retry_max;
     unsigned retry_interval_s;
     MskHttpClient *http;
@@ -163,6 +167,7 @@ note_answer(MskNotifier *self)
                  msk_notifier_n_waiting(self));
         note_wait(self);
     }
+    g_clear_pointer(&self->refusal, g_free);
     self->n_failures = 0;
     self->pause_until_mono_us = 0;
     msk_api_access_accepted(self->access);
@@ -388,6 +393,9 @@ take_answer(MskNotifier *self, MskSpoolEntry *entry, const MskHttpAnswer *answer
         reason = g_strdup_printf("POST %s/notifications was answered with %u: %s", self->endpoint,
                                  answer->status, message);
         note_failure(self, reason, answer->retry_after_s);
+        g_free(self->refusal);
+        self->refusal =
+            g_strdup_printf("the API answers its notifications with %u", answer->status);
         /* The API may fail on this report only, so let the others go first. */
         entry->next_mono_us = self->pause_until_mono_us + 1000;
     }
@@ -417,7 +425,7 @@ on_posted(const MskHttpAnswer *answer, const GError *error, void *data)
 static char **
 headers_of(const MskApiTarget *target)
 {
-    char **headers = g_new0(char *, 4);
+    char **headers = g_new0(char *, 5); /* one more may be added */
 
     headers[0] = g_strdup("Content-Type: application/json");
     headers[1] = g_strdup("Accept: application/json");
@@ -462,6 +470,13 @@ send_entry(MskNotifier *self, MskSpoolEntry *entry, MskApiTarget *target)
     }
     if (entry->is_deferred) {
         self->repeat_mono_us = g_get_monotonic_time() + MSK_NOTIFIER_REPEAT_US;
+    }
+    if (!g_str_equal(entry->report->type, "COMPUTE_HOST")) { /* it is about this host */
+        headers[g_strv_length(headers)] = g_strdup(self->sender_header);
+        if (g_strcmp0(entry->report->hostname, self->previous_hostname) == 0) {
+            g_free(entry->report->hostname);
+            entry->report->hostname = g_strdup(self->hostname);
+        }
     }
     body = msk_report_body(entry->report);
     entry->in_flight = true;
@@ -650,6 +665,9 @@ msk_notifier_new(const MskNotifierOptions *options, const MskApiAccessOptions *a
         g_free(self);
         return NULL;
     }
+    self->hostname = options->hostname;
+    self->previous_hostname = options->previous_hostname;
+    self->sender_header = g_strconcat(MSK_SENDER_HEADER ": ", options->sender, NULL);
     self->retry_max = options->retry_max;
     self->retry_interval_s = MAX(options->retry_interval_s, 1);
     self->http = msk_http_client_new(&access->http);
@@ -686,10 +704,12 @@ msk_notifier_free(MskNotifier *self)
     msk_api_access_free(self->access);
     g_ptr_array_unref(self->posts);
     g_free(self->endpoint);
+    g_free(self->sender_header);
+    g_free(self->refusal);
     g_free(self);
 }
 
-bool
+MskHttpCall *
 msk_notifier_request(MskNotifier *self, const char *path, const char *body, MskHttpDone on_answer,
                      void *data)
 {
@@ -698,19 +718,35 @@ msk_notifier_request(MskNotifier *self, const char *path, const char *body, MskH
     g_auto(GStrv) headers = NULL;
 
     if (!find_target(self, &target)) {
-        return false;
+        return NULL;
     }
     url = g_strconcat(target.endpoint, path, NULL);
     headers = headers_of(&target);
-    (void) msk_http_client_send_async(/* it is cancelled with the client */
-                                      self->http,
-                                      &(MskHttpClientRequest){
-                                          .method = body != NULL ? "POST" : "GET",
-                                          .body = body,
-                                          .url = url,
-                                          .headers = (const char *const *) headers},
-                                      on_answer, data);
-    return true;
+    return msk_http_client_send_async(
+        self->http,
+        &(MskHttpClientRequest){.method = body != NULL ? "POST" : "GET",
+                                .body = body,
+                                .url = url,
+                                .headers = (const char *const *) headers},
+        on_answer, data);
+}
+
+void
+msk_notifier_describe(const MskNotifier *self, MskCheckIn *check_in)
+{
+    const char *denial = msk_api_access_denial(self->access);
+
+    if (self->refusal != NULL && msk_notifier_n_waiting(self) > 0) {
+        msk_check_in_add_problem(check_in, MSK_PROBLEM_REFUSED, self->refusal,
+                                 "see the monitor's log, which has the API's answer");
+    }
+    if (denial != NULL) {
+        g_autofree char *cause = g_strconcat("its token cannot be renewed: ", denial, NULL);
+
+        msk_check_in_add_problem(check_in, MSK_PROBLEM_REFUSED, cause,
+                                 "correct the credentials in [api] of masakarimonitors.conf, and "
+                                 "restart the monitor");
+    }
 }
 
 void

@@ -30,6 +30,7 @@
 #include "base/metrics.h"
 #include "monitor/common/api_access.h"
 #include "monitor/common/spool.h"
+#include "store/records/check_in.h"
 
 /* How often a monitor finds out whether a maintenance has ended. */
 #define MSK_NOTIFIER_REPEAT_US (15 * (int64_t) G_USEC_PER_SEC)
@@ -37,6 +38,10 @@
 typedef struct {
     unsigned retry_max; /* consecutive failures before an error is logged */
     unsigned retry_interval_s;
+    /* These two are borrowed, and outlive the notifier. */
+    const char *hostname;
+    const char *previous_hostname; /* (nullable) spooled reports of that name are this host's */
+    const char *sender;            /* the value of MSK_SENDER_HEADER; copied */
 } MskNotifierOptions;
 
 /* See MskMonitorKind. */
@@ -92,13 +97,17 @@ bool msk_notifier_outdate(MskNotifier *self, const char *subject,
  * @body: (nullable) JSON for a POST; NULL for a GET.
  * @done: as in http_client.h; not called after msk_notifier_free().
  *
- * Returns: false if no endpoint or token is available yet.
+ * Returns: (nullable) as msk_http_client_send_async(); NULL if no endpoint or token is available
+ *   yet.
  */
-bool msk_notifier_request(MskNotifier *self, const char *path, const char *body, MskHttpDone done,
-                          void *data);
+MskHttpCall *msk_notifier_request(MskNotifier *self, const char *path, const char *body,
+                                  MskHttpDone done, void *data);
 
 /** msk_notifier_renew_token: the API has answered such a request with 401. */
 void msk_notifier_renew_token(MskNotifier *self);
+
+/** msk_notifier_describe: adds what keeps notifications from being accepted, or soon will. */
+void msk_notifier_describe(const MskNotifier *self, MskCheckIn *check_in);
 
 /** msk_notifier_release: allows the reports of an earlier run to be sent. */
 void msk_notifier_release(MskNotifier *self);

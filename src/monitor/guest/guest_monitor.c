@@ -18,6 +18,7 @@
 
 enum { N_AT_ONCE = 4 }; /* per lane; libvirtd serves five requests of a connection at a time */
 enum { NOT_LISTED = -1 };
+enum { LONGEST_LISTING_S = 30 };
 
 static const MskOption options[] = {
     {.group = GROUP,
@@ -105,7 +106,8 @@ struct GuestMonitor {
     MskLibvirtWatch *events;
     MskWorker *lister;
     bool is_listing;
-    bool is_unreachable; /* libvirt is unreachable, and that was logged */
+    int64_t listing_mono_us; /* when that began */
+    char *libvirt_problem;   /* (nullable) why the last listing has failed */
     int timeout_s;
     unsigned threshold;
     int grace_s;
@@ -481,15 +483,17 @@ on_listed(void *data)
 
     self->is_listing = false;
     if (listing->guests != NULL) {
-        if (self->is_unreachable) {
+        if (self->libvirt_problem != NULL) {
             log_info("libvirt answers again");
         }
         take_list(self, listing->guests);
-    } else if (!self->is_unreachable) {
+    } else if (self->libvirt_problem == NULL) {
         log_warning("%s; no instance is polled until libvirt is reachable",
                     listing->error->message);
     }
-    self->is_unreachable = listing->guests == NULL;
+    g_free(self->libvirt_problem);
+    self->libvirt_problem = listing->guests == NULL ? g_strdup(listing->error->message) : NULL;
+    msk_monitor_review(self->monitor);
     listing_free(listing);
 }
 
@@ -504,6 +508,7 @@ on_interval(void *data)
         listing->monitor = self;
         listing->agents = msk_guest_agents_ref(self->lanes[ANSWERING].agents);
         self->is_listing = true;
+        self->listing_mono_us = g_get_monotonic_time();
         msk_worker_push(self->lister, run_listing, on_listed, listing_free, listing);
     }
     return G_SOURCE_CONTINUE;
@@ -587,6 +592,7 @@ free_watch(void *watch)
     }
     save(self);
     g_hash_table_unref(self->guests);
+    g_free(self->libvirt_problem);
     g_free(self->boot_id);
     g_free(self->memory_path);
     g_free(self->memory_text);
@@ -647,6 +653,20 @@ recheck(const MskReport *item, void *watch)
 }
 
 static void
+describe(void *watch, MskCheckIn *check_in)
+{
+    const GuestMonitor *self = watch;
+    bool hangs = self->is_listing && g_get_monotonic_time() - self->listing_mono_us >
+                                         (int64_t) LONGEST_LISTING_S * G_USEC_PER_SEC;
+
+    if (hangs || self->libvirt_problem != NULL) {
+        msk_check_in_add_problem(check_in, MSK_PROBLEM_BLIND,
+                                 hangs ? "libvirt does not answer" : self->libvirt_problem,
+                                 "check libvirtd, and [libvirt] connection_uri");
+    }
+}
+
+static void
 check_guest(MskGuestAgents *agents, const MskActiveGuest *guest, int timeout_s)
 {
     g_autofree char *reason = NULL;
@@ -701,6 +721,7 @@ const MskMonitorKind msk_guest_monitor = {
     .start = start,
     .releases = true,
     .recheck = recheck,
+    .describe = describe,
     .close = close_watch,
     .is_closed = is_closed,
     .free = free_watch,

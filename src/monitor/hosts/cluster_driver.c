@@ -97,6 +97,7 @@ find_devices(const MskClusterState *state)
             g_autoptr(MskFencePlan) plan = msk_cib_power_plan(cib, host->name);
 
             fencing = msk_cib_fencing_of(cib, host->name);
+            fencing.may_leave_running |= msk_cib_plan_is_shared(plan);
             host->device = plan->devices->len > 0
                                ? msk_fence_device_name(g_ptr_array_index(plan->devices, 0))
                                : NULL;
@@ -305,6 +306,19 @@ note_corosync(Cluster *self)
     self->is_corosync_silent = *problem != '\0';
 }
 
+/* Pacemaker believes a device that says "off" for a running host. */
+static void
+drop_false_proofs(const MskClusterState *state)
+{
+    for (unsigned i = 0; i < state->hosts->len; i++) {
+        MskClusterHost *host = g_ptr_array_index(state->hosts, i);
+
+        if (host->devices == MSK_DEVICES_DISAGREE && host->fencing.kind != MSK_PROOF_CONFIRMED) {
+            host->fencing.kind = MSK_PROOF_NONE;
+        }
+    }
+}
+
 static void cluster_look(void *driver);
 
 static void
@@ -332,7 +346,9 @@ on_looked(void *data)
         note_corosync(self);
         self->in_maintenance = look->state->in_maintenance;
         exchange_notes(self, look->state);
-        msk_device_round_poll(self->devices, look->state, cluster_place(self) <= 0);
+        msk_device_round_poll(self->devices, look->state,
+                              self->notes != NULL && cluster_place(self) <= 0);
+        drop_false_proofs(look->state);
     }
     self->callbacks->state(g_steal_pointer(&look->state), look->error, self->data);
     look_free(look);
@@ -379,6 +395,7 @@ typedef struct {
     unsigned timeout_s;
     unsigned n_left;
     unsigned pause_s;
+    char *distrust; /* (nullable) why its devices are not to be used */
     bool may_fence;
     bool is_unseen;
     bool is_being_fenced;
@@ -392,6 +409,7 @@ question_free(void *data)
 
     g_free(self->host);
     g_free(self->said);
+    g_free(self->distrust);
     g_free(self);
 }
 
@@ -444,6 +462,11 @@ static void
 do_ask_power(void *data)
 {
     PowerQuery *question = data;
+
+    if (question->distrust != NULL) {
+        question->said = g_strdup(question->distrust);
+        return;
+    }
     g_autoptr(GError) error = NULL;
     g_autoptr(MskCib) cib = msk_cib_read(&error);
 
@@ -458,6 +481,11 @@ do_ask_power(void *data)
         question->n_left = 0;
     } else {
         query_power(plan, question);
+    }
+    /* Pacemaker would switch the other host, and no retry makes the device trustworthy. */
+    if (msk_cib_plan_is_shared(plan)) {
+        question->may_fence = false;
+        question->n_left = 0;
     }
     if (question->may_fence && question->power != MSK_FENCE_POWER_OFF) {
         request_fencing(question, msk_cib_turns_off(cib));
@@ -511,6 +539,8 @@ cluster_ask_power(void *driver, const MskClusterHost *host, bool may_fence)
     question->host = g_strdup(host->name);
     question->may_fence = may_fence && self->requests_fencing && !self->in_maintenance &&
                           (!host->is_remote || host->is_unseen);
+    question->distrust =
+        host->devices == MSK_DEVICES_DISAGREE ? g_strdup(host->devices_cause) : NULL;
     question->is_unseen = host->is_unseen;
     question->is_being_fenced = host->is_being_fenced;
     question->asked_mono_us = g_get_monotonic_time();
@@ -588,7 +618,8 @@ cluster_start(const MskConfig *config, const MskHostDriverCallbacks *callbacks, 
     self->power =
         g_hash_table_new_full(g_str_hash, g_str_equal, g_free, (GDestroyNotify) msk_worker_free);
     self->devices =
-        msk_device_round_new(AGENTS_DIR, msk_config_int(config, "host", "fence_check_interval"));
+        msk_device_round_new(AGENTS_DIR, msk_config_int(config, "host", "fence_check_interval"),
+                             on_pacemaker_changed, self);
     self->power_timeout_s = number(config, "ipmi_timeout", 1, 600);
     self->power_retries = number(config, "ipmi_retry_max", 0, 100);
     self->power_pause_s = number(config, "ipmi_retry_interval", 1, 600);

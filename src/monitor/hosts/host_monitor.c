@@ -19,6 +19,9 @@
 #define PENDING_INTERVAL_US (5 * (int64_t) G_USEC_PER_SEC)
 /* A delayed notification is sent only on a state of the cluster that is no older than this. */
 #define FRESH_STATE_US G_USEC_PER_SEC
+/* In a larger cluster only the first few monitors list the hosts in their check-ins. */
+#define MAX_HOSTS_FOR_ALL  32
+#define N_LISTING_MONITORS 3
 
 /* The result of the power query for an unreachable host. */
 typedef struct {
@@ -50,9 +53,11 @@ typedef struct {
     bool is_looking;
     bool has_changed; /* since the current poll began */
     bool is_closed;
-    bool is_silent;        /* the last poll failed */
-    Quorum quorum;         /* as it was last */
-    int64_t state_mono_us; /* when the last state arrived */
+    char *blindness;        /* (nullable) why the last poll has failed */
+    MskClusterState *state; /* (nullable) of the last poll */
+    unsigned place;         /* among the monitors, at that poll */
+    Quorum quorum;          /* as it was last */
+    int64_t state_mono_us;  /* when the last state arrived */
     unsigned timer;
 } HostMonitor;
 
@@ -204,6 +209,24 @@ repeat_refused(const HostMonitor *self)
     }
 }
 
+/* Whether the failure of a host was rejected, and has to be reported once it is in a segment. */
+static bool
+awaits_host(const HostMonitor *self)
+{
+    GHashTableIter iter;
+    void *value;
+
+    g_hash_table_iter_init(&iter, self->memories);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        const MskHostMemory *memory = value;
+
+        if (memory->refused_name != NULL && memory->condition == MSK_NODE_DOWN) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 on_told(const char *text, void *data)
 {
@@ -251,7 +274,8 @@ recheck(const MskReport *item, void *watch)
     if (memory != NULL && memory->condition == MSK_NODE_UP) {
         return MSK_REPORT_OUTDATED;
     }
-    if (self->is_silent || self->quorum != QUORUM_HELD || (memory != NULL && memory->is_in_doubt)) {
+    if (self->blindness != NULL || self->quorum != QUORUM_HELD ||
+        (memory != NULL && memory->is_in_doubt)) {
         return MSK_REPORT_UNCERTAIN;
     }
     if (g_get_monotonic_time() - self->state_mono_us > FRESH_STATE_US) {
@@ -495,6 +519,7 @@ judge(HostMonitor *self, const MskClusterState *state)
     g_autoptr(GArray) verdicts = msk_host_decide(self->memories, state, &self->rules, &now);
     int64_t next_mono_us = now.mono_us + self->interval_us;
 
+    self->place = now.place;
     for (unsigned i = 0; i < verdicts->len && state->is_quorate; i++) {
         const MskHostVerdict *verdict = &g_array_index(verdicts, MskHostVerdict, i);
 
@@ -527,31 +552,96 @@ on_state(MskClusterState *answer, const GError *error, void *data)
 
     self->is_looking = false;
     if (state == NULL) {
-        if (!self->is_silent) {
+        if (self->blindness == NULL) {
             log_warning(
                 "cannot read the state of the cluster, so no host is monitored; retrying: %s",
                 error->message);
         }
-        self->is_silent = true;
+        g_free(self->blindness);
+        self->blindness =
+            g_strconcat("it cannot read the state of the cluster: ", error->message, NULL);
         msk_host_note_unwatched(self->memories);
     } else {
-        if (self->is_silent) {
+        if (self->blindness != NULL) {
             log_info("the state of the hosts is known again");
         }
-        self->is_silent = false;
+        g_clear_pointer(&self->blindness, g_free);
         self->state_mono_us = g_get_monotonic_time();
         apply_powers(self, state);
         repeat_refused(self);
         note_quorum(self, state);
         next_mono_us = judge(self, state);
-        msk_segment_names_refresh(self->names, state);
+        int64_t names_mono_us = msk_segment_names_refresh(self->names, state, awaits_host(self));
+
+        next_mono_us = MIN(next_mono_us, names_mono_us);
         save(self);
         msk_monitor_release(self->monitor);
     }
+    msk_cluster_state_free(self->state);
+    self->state = g_steal_pointer(&state);
+    msk_monitor_review(self->monitor);
     if (self->has_changed) {
         look(self);
     } else {
         look_in(self, next_mono_us - g_get_monotonic_time());
+    }
+}
+
+/* ---- check-ins ------------------------------------------------------------------------------ */
+
+static MskClusterWord
+word_of(const MskClusterHost *host)
+{
+    if (host->condition == MSK_NODE_UP || host->is_member) {
+        return MSK_CLUSTER_MEMBER;
+    }
+    return host->left_in_order ? MSK_CLUSTER_LEFT : MSK_CLUSTER_LOST;
+}
+
+static void
+list_hosts(const HostMonitor *self, MskCheckIn *check_in)
+{
+    const MskClusterHost *own = msk_cluster_state_own(self->state, self->rules.own_name);
+    unsigned n_hosts = 0;
+
+    for (unsigned i = 0; i < self->state->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(self->state->hosts, i);
+
+        if (host->is_remote || !self->rules.only_remotes) {
+            n_hosts++;
+            msk_check_in_add_host(check_in, &(MskWatchedHost){.name = host->name,
+                                                              .state = word_of(host),
+                                                              .is_own = host == own,
+                                                              .devices = host->devices,
+                                                              .cause = host->devices_cause});
+        }
+    }
+    if (n_hosts > MSK_MAX_CLUSTER_HOSTS) {
+        msk_check_in_add_problem(
+            check_in, MSK_PROBLEM_LIMITED,
+            "it watches all hosts of its cluster, but lists only the first " G_STRINGIFY(
+                MSK_MAX_CLUSTER_HOSTS) ", so the others seem unwatched",
+            "divide the cluster");
+    }
+}
+
+static void
+describe(void *watch, MskCheckIn *check_in)
+{
+    const HostMonitor *self = watch;
+
+    if (self->blindness != NULL) {
+        msk_check_in_add_problem(check_in, MSK_PROBLEM_BLIND, self->blindness,
+                                 "check the cluster and the monitor's access to it; "
+                                 "'masakari-hostmonitor --check' tests that");
+    }
+    if (self->state == NULL) {
+        return;
+    }
+    check_in->has_cluster = true;
+    check_in->is_quorate = self->state->is_quorate;
+    if (self->state->hosts->len <= MAX_HOSTS_FOR_ALL || self->place < N_LISTING_MONITORS) {
+        list_hosts(self, check_in);
     }
 }
 
@@ -633,6 +723,8 @@ host_monitor_free(void *watch)
         self->driver->free(self->driver_data);
     }
     msk_segment_names_free(self->names);
+    msk_cluster_state_free(self->state);
+    g_free(self->blindness);
     g_hash_table_unref(self->memories);
     g_hash_table_unref(self->powers);
     g_hash_table_unref(self->reasons);
@@ -796,6 +888,7 @@ const MskMonitorKind msk_host_monitor_kind = {
     .n_metrics = 1,
     .start = host_monitor_start,
     .recheck = recheck,
+    .describe = describe,
     .settled = on_settled,
     .deferred = on_deferred,
     .refused = on_refused,

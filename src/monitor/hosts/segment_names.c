@@ -9,6 +9,7 @@
 
 #define REFRESH_US (3600 * (int64_t) G_USEC_PER_SEC)
 #define RETRY_US   (60 * (int64_t) G_USEC_PER_SEC)
+#define AWAIT_US   (5 * (int64_t) G_USEC_PER_SEC)
 
 struct MskSegmentNames {
     MskMonitor *monitor;
@@ -18,7 +19,9 @@ struct MskSegmentNames {
     MskHostListing *listing; /* (nullable) while they are being read */
     GPtrArray *hosts;        /* of char *: the cluster's, to be compared with them */
     int64_t next_mono_us;
-    GHashTable *logged; /* set of char *: hosts that a warning has named */
+    int64_t listed_mono_us;  /* when the last listing ended */
+    int64_t awaited_mono_us; /* since when a host is awaited; 0 if none is */
+    GHashTable *logged;      /* set of char *: hosts that a warning has named */
 };
 
 const char *
@@ -72,6 +75,7 @@ on_listed(GPtrArray *names, void *data)
     int64_t pause_us = names == NULL ? RETRY_US : REFRESH_US;
 
     g_clear_pointer(&self->listing, msk_host_listing_free);
+    self->listed_mono_us = g_get_monotonic_time();
     /* Monitors that were started together must not keep asking together. */
     self->next_mono_us = g_get_monotonic_time() + pause_us / 100 * g_random_int_range(50, 101);
     if (names != NULL) {
@@ -88,9 +92,27 @@ msk_segment_names_expire(MskSegmentNames *self)
     self->next_mono_us = 0;
 }
 
-void
-msk_segment_names_refresh(MskSegmentNames *self, const MskClusterState *state)
+/* The operator may be adding the host just now, or it may belong into no segment at all, so the
+ * pause grows with the wait. */
+static int64_t
+next_listing_mono_us(const MskSegmentNames *self)
 {
+    int64_t pause_us = (self->listed_mono_us - self->awaited_mono_us) / 4;
+
+    return self->awaited_mono_us == 0
+               ? self->next_mono_us
+               : MIN(self->next_mono_us,
+                     self->listed_mono_us + CLAMP(pause_us, AWAIT_US, RETRY_US));
+}
+
+int64_t
+msk_segment_names_refresh(MskSegmentNames *self, const MskClusterState *state, bool awaits_host)
+{
+    int64_t now_mono_us = g_get_monotonic_time();
+
+    if (!awaits_host || self->awaited_mono_us == 0) {
+        self->awaited_mono_us = awaits_host ? now_mono_us : 0;
+    }
     /* Every time: a host that joins the cluster can make a short name ambiguous. */
     g_ptr_array_set_size(self->hosts, 0);
     for (unsigned i = 0; i < state->hosts->len; i++) {
@@ -98,10 +120,10 @@ msk_segment_names_refresh(MskSegmentNames *self, const MskClusterState *state)
 
         g_ptr_array_add(self->hosts, g_strdup(host->name));
     }
-    if (self->listing != NULL || g_get_monotonic_time() < self->next_mono_us) {
-        return;
+    if (self->listing == NULL && now_mono_us >= next_listing_mono_us(self)) {
+        self->listing = msk_host_listing_start(self->monitor, on_listed, self);
     }
-    self->listing = msk_host_listing_start(self->monitor, on_listed, self);
+    return awaits_host ? MAX(next_listing_mono_us(self), now_mono_us + AWAIT_US) : INT64_MAX;
 }
 
 MskSegmentNames *

@@ -24,9 +24,15 @@ MskSegmentNames *msk_segment_names_new(MskMonitor *monitor, void (*changed)(void
 void msk_segment_names_free(MskSegmentNames *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskSegmentNames, msk_segment_names_free)
 
-/** msk_segment_names_refresh: reads the names when it is time to; differences from @state's are
- *  logged once. */
-void msk_segment_names_refresh(MskSegmentNames *self, const MskClusterState *state);
+/**
+ * msk_segment_names_refresh: reads the names when it is time to; differences from @state's are
+ * logged once.
+ * @awaits_host: a host has failed, and is in no segment. They are then read at least once a minute.
+ *
+ * Returns: the latest time for the next call.
+ */
+int64_t msk_segment_names_refresh(MskSegmentNames *self, const MskClusterState *state,
+                                  bool awaits_host);
 
 /** msk_segment_names_expire: they are read again by the next msk_segment_names_refresh(). */
 void msk_segment_names_expire(MskSegmentNames *self);

@@ -11,6 +11,7 @@
 #include "monitor/instance/restriction_log.h"
 #include "monitor/instance/restrictions.h"
 #include "monitor/instance/storage_watch.h"
+#include "monitor/storage/storage_map.h"
 #include "monitor/storage/storage_monitor.h"
 #include "system/qemu_process.h"
 #include "system/systemd_unit.h"
@@ -23,6 +24,8 @@
 enum {
     /* libvirt kills a QEMU that ignores SIGTERM after 10 s, so check more often than that. */
     SIGTERM_CHECK_S = 4,
+    /* Without a first list of the domains by then, libvirtd hangs. */
+    FIRST_LIST_S = 20,
 };
 
 /* What --check waits for. */
@@ -46,6 +49,9 @@ typedef struct {
     MskRestrictionLog *restrictions; /* NULL for --check */
     bool is_host_stopping;           /* the saved state stays as it was when that began */
     bool first_start;                /* no saved state, and no listing yet */
+    char *libvirt_problem;           /* (nullable) since the last listing */
+    int64_t list_due_mono_us;        /* 0 once there was one */
+    char *probes_mistake;            /* (nullable) */
     unsigned save_source;
     unsigned sigterm_source;
 } InstanceMonitor;
@@ -265,6 +271,7 @@ check_host_stopping(InstanceMonitor *self)
     }
     g_clear_handle_id(&self->save_source, g_source_remove);
     self->is_host_stopping = true;
+    msk_monitor_review(self->monitor);
     save(self);
 }
 
@@ -523,6 +530,9 @@ on_listed(const MskDomainList *list, void *data)
         self->first_start = false;
         save_soon(self);
     }
+    g_clear_pointer(&self->libvirt_problem, g_free);
+    self->list_due_mono_us = 0;
+    msk_monitor_review(self->monitor);
     msk_monitor_release(self->monitor);
 }
 
@@ -541,7 +551,7 @@ on_connected(void *data)
 static void
 on_disconnected(const GError *reason, void *data)
 {
-    const InstanceMonitor *self = data;
+    InstanceMonitor *self = data;
 
     if (self->check != NULL) {
         g_clear_error(&self->check->error);
@@ -551,6 +561,9 @@ on_disconnected(const GError *reason, void *data)
     log_warning("%s; check libvirtd. The monitor reconnects by itself. Until then QEMU processes "
                 "known so far are still watched, but new instances are not",
                 reason->message);
+    g_free(self->libvirt_problem);
+    self->libvirt_problem = g_strdup(reason->message);
+    msk_monitor_review(self->monitor);
 }
 
 static void
@@ -598,6 +611,29 @@ recheck(const MskReport *item, void *watch)
                                                    domain != NULL && domain->life.panic_reported);
     }
     return is_true ? MSK_REPORT_TRUE : MSK_REPORT_OUTDATED;
+}
+
+static void
+describe(void *watch, MskCheckIn *check_in)
+{
+    const InstanceMonitor *self = watch;
+    const char *problem = self->libvirt_problem;
+
+    if (problem == NULL && self->list_due_mono_us != 0 &&
+        g_get_monotonic_time() > self->list_due_mono_us) {
+        problem = "libvirt has not listed its domains since the monitor started";
+    }
+    if (problem != NULL) {
+        msk_check_in_add_problem(check_in, MSK_PROBLEM_BLIND, problem,
+                                 "check libvirtd, and [libvirt] connection_uri");
+    }
+    if (self->probes_mistake != NULL) {
+        msk_check_in_add_problem(check_in, MSK_PROBLEM_LIMITED, self->probes_mistake,
+                                 MSK_STORAGE_ENTRY_FORM);
+    }
+    msk_restriction_log_describe(self->restrictions, check_in);
+    check_in->is_shutting_down = self->is_host_stopping;
+    check_in->storage = msk_storage_monitor_report(self->probes);
 }
 
 static gboolean
@@ -694,6 +730,20 @@ watch_new(MskMonitor *monitor, Check *for_check, const char *state_dir, const Ms
     return self;
 }
 
+/* Returns: (transfer full) (nullable) */
+static char *
+find_probes_mistake(const MskConfig *config)
+{
+    const char *const *entries = msk_config_list(config, "storage", "probes");
+
+    for (size_t i = 0; msk_config_bool(config, "storage", "enabled") && entries[i] != NULL; i++) {
+        if (*entries[i] != '\0' && !msk_storage_entry_is_valid(entries[i])) {
+            return g_strdup_printf("'%s' in [storage] probes cannot be probed", entries[i]);
+        }
+    }
+    return NULL;
+}
+
 static void *
 start(MskMonitor *monitor, MskConfig *config, GError **error)
 {
@@ -701,6 +751,8 @@ start(MskMonitor *monitor, MskConfig *config, GError **error)
     InstanceMonitor *self = watch_new(monitor, NULL, msk_monitor_state_dir(monitor), config);
 
     self->probes = msk_storage_monitor_new(monitor, config);
+    self->probes_mistake = find_probes_mistake(config);
+    self->list_due_mono_us = g_get_monotonic_time() + (int64_t) FIRST_LIST_S * G_USEC_PER_SEC;
     return self;
 }
 
@@ -738,6 +790,8 @@ free_watch(void *watch)
         save(self);
     }
     g_hash_table_unref(self->domains);
+    g_free(self->libvirt_problem);
+    g_free(self->probes_mistake);
     g_free(self->memory_path);
     g_free(self->boot_id);
     g_free(self->uri);
@@ -749,6 +803,12 @@ check(MskConfig *config, GError **error)
 {
     g_autofree char *state_dir = g_build_filename(
         msk_config_string(config, "DEFAULT", "state_path"), msk_instance_monitor.name, NULL);
+    g_autofree char *mistake = find_probes_mistake(config);
+
+    if (mistake != NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s; " MSK_STORAGE_ENTRY_FORM, mistake);
+        return false;
+    }
     Check state = {0};
     InstanceMonitor *self = watch_new(NULL, &state, state_dir, config);
 
@@ -774,6 +834,7 @@ const MskMonitorKind msk_instance_monitor = {
     .retry_interval = "retry_interval",
     .start = start,
     .recheck = recheck,
+    .describe = describe,
     .close = close_watch,
     .is_closed = is_closed,
     .free = free_watch,

@@ -13,7 +13,7 @@ struct MskRestrictionLog {
     MskWorker *worker;
     unsigned n_checks; /* on the worker */
     bool is_done;
-    bool is_logged[MSK_N_RESTRICTIONS];
+    MskRestrictions logged;
 };
 
 typedef struct {
@@ -50,10 +50,10 @@ on_checked(void *data)
     for (size_t i = 0; i < MSK_N_RESTRICTIONS; i++) {
         const MskRestriction *one = &check->found.of[i];
 
-        if (one->text == NULL || self->is_logged[i]) {
+        if (one->text == NULL || self->logged.of[i].text != NULL) {
             continue;
         }
-        self->is_logged[i] = true;
+        self->logged.of[i] = (MskRestriction){g_strdup(one->text), one->remedy};
         if (one->remedy != NULL) {
             log_warning("in this container, %s; %s", one->text, one->remedy);
         } else {
@@ -80,6 +80,20 @@ msk_restriction_log_check(MskRestrictionLog *self)
     msk_worker_push(self->worker, run_check, on_checked, free_check, check);
 }
 
+void
+msk_restriction_log_describe(const MskRestrictionLog *self, MskCheckIn *check_in)
+{
+    for (size_t i = 0; i < MSK_N_RESTRICTIONS; i++) {
+        const MskRestriction *one = &self->logged.of[i];
+
+        if (one->text != NULL && one->remedy != NULL) {
+            g_autofree char *cause = g_strconcat("in its container, ", one->text, NULL);
+
+            msk_check_in_add_problem(check_in, MSK_PROBLEM_LIMITED, cause, one->remedy);
+        }
+    }
+}
+
 MskRestrictionLog *
 msk_restriction_log_new(const char *uri)
 {
@@ -98,6 +112,7 @@ msk_restriction_log_free(MskRestrictionLog *self)
         return;
     }
     msk_worker_free(self->worker);
+    msk_restrictions_clear(&self->logged);
     g_free(self->uri);
     g_free(self);
 }

@@ -7,6 +7,8 @@
  * Threads: belongs to the thread that iterates the default GMainContext; checks run on a worker.
  */
 
+#include "store/records/check_in.h"
+
 typedef struct MskRestrictionLog MskRestrictionLog;
 
 MskRestrictionLog *msk_restriction_log_new(const char *uri);
@@ -16,3 +18,6 @@ void msk_restriction_log_free(MskRestrictionLog *self);
 /** msk_restriction_log_check: call it whenever an instance may have begun to run. It does nothing
  *  once a check has seen one. */
 void msk_restriction_log_check(MskRestrictionLog *self);
+
+/** msk_restriction_log_describe: adds the restrictions that were logged as warnings. */
+void msk_restriction_log_describe(const MskRestrictionLog *self, MskCheckIn *check_in);

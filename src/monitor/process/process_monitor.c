@@ -123,6 +123,7 @@ typedef struct {
     struct stat list_status; /* of the list that was read last */
     unsigned timer;
     bool is_closing;
+    char *list_problem; /* (nullable) why the present version of the list is not used */
     char *boot_id;
     char *memory_path;
     char *memory_text; /* (nullable) as it was written last */
@@ -787,6 +788,8 @@ on_check(void *data)
         g_autoptr(GError) error = NULL;
         g_autoptr(GPtrArray) list = msk_process_list_load(self->settings->list_path, &error);
 
+        g_free(self->list_problem);
+        self->list_problem = list == NULL ? g_strdup(error->message) : NULL;
         if (list != NULL) {
             log_info("%s has changed: %u processes", self->settings->list_path, list->len);
             take_list(self, list, false);
@@ -797,6 +800,7 @@ on_check(void *data)
         }
     }
     look_for_missing(self, true);
+    msk_monitor_review(self->monitor);
     return G_SOURCE_CONTINUE;
 }
 
@@ -832,6 +836,7 @@ free_watch(void *watch)
     msk_worker_free(self->starter);
     g_clear_pointer(&self->processes, g_ptr_array_unref);
     settings_unref(self->settings);
+    g_free(self->list_problem);
     g_free(self->boot_id);
     g_free(self->memory_path);
     g_free(self->memory_text);
@@ -881,6 +886,28 @@ recheck(const MskReport *item, void *watch)
         return MSK_REPORT_UNCERTAIN;
     }
     return MSK_REPORT_TRUE;
+}
+
+static void
+describe(void *watch, MskCheckIn *check_in)
+{
+    const ProcessMonitor *self = watch;
+
+    if (self->list_problem != NULL) {
+        msk_check_in_add_problem(check_in, MSK_PROBLEM_LIMITED, self->list_problem,
+                                 "correct the process list; the monitor does not start with it");
+    }
+    for (unsigned i = 0; i < self->processes->len; i++) {
+        const Process *process = g_ptr_array_index(self->processes, i);
+
+        if (process->phase == UNSEEN && process->is_told) {
+            g_autofree char *cause = g_strdup_printf(
+                "it has never seen the process %s, and so does not watch it", process->entry->name);
+
+            msk_check_in_add_problem(check_in, MSK_PROBLEM_LIMITED, cause,
+                                     "start the process, or correct the process list");
+        }
+    }
 }
 
 static void
@@ -956,6 +983,7 @@ const MskMonitorKind msk_process_monitor = {
     .n_metrics = G_N_ELEMENTS(metrics),
     .start = start,
     .recheck = recheck,
+    .describe = describe,
     .close = close_watch,
     .free = free_watch,
     .check = check,

@@ -58,6 +58,13 @@ listed_path(const char *entry, const char *kind)
                : NULL;
 }
 
+bool
+msk_storage_entry_is_valid(const char *entry)
+{
+    return g_str_has_prefix(entry, "dir:/") || g_str_has_prefix(entry, "block:/") ||
+           (g_str_has_prefix(entry, MSK_STORAGE_RBD) && entry[strlen(MSK_STORAGE_RBD)] != '\0');
+}
+
 static void
 add_listed(const MskStorageSetup *setup, const char *entry, json_t *storages)
 {
@@ -78,9 +85,7 @@ add_listed(const MskStorageSetup *setup, const char *entry, json_t *storages)
         g_free(add_storage(storages, "rbd", pool, input));
     } else if (*entry != '\0') {
         g_free(add_storage(storages, "invalid", entry,
-                           json_pack("{s:s}", "mistake",
-                                     "an entry of [storage] probes is rbd:POOL, dir:/PATH or "
-                                     "block:/PATH")));
+                           json_pack("{s:s}", "mistake", MSK_STORAGE_ENTRY_FORM)));
     }
 }
 

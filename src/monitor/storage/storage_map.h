@@ -19,6 +19,10 @@ typedef struct {
     bool (*can_read)(const char *device);
 } MskStorageSetup;
 
+#define MSK_STORAGE_ENTRY_FORM "an entry of [storage] probes is rbd:POOL, dir:/PATH or block:/PATH"
+
+bool msk_storage_entry_is_valid(const char *entry);
+
 /**
  * msk_storage_map:
  * @domains: (element-type MskDomainDisks) in the same order each time.

@@ -9,9 +9,8 @@
 #define LOG_NAME "masakari.monitor.storage"
 #include "base/log.h"
 
-#define GATHER_MS        300 /* changes come in groups, and a crash has to be reported first */
-#define RETRY_MS         5000
-#define WITHOUT_ROUTE_MS 600000
+#define GATHER_MS 300 /* changes come in groups */
+#define RETRY_MS  5000
 
 struct MskStorageMonitor {
     MskMonitor *monitor;
@@ -29,12 +28,7 @@ struct MskStorageMonitor {
     json_t *map;   /* (nullable) NULL until libvirt has answered */
     GTree *probes; /* name to MskProbe */
     bool has_too_many;
-
-    unsigned report_timer;
-    bool is_posting;
-    bool has_news; /* since the report that is being posted */
-    bool lacks_route;
-    char *problem; /* (nullable) of the last report, which is logged once */
+    bool has_report; /* the first results are there */
 };
 
 static int
@@ -71,10 +65,13 @@ describe_user(const MskStorageMonitor *self, const MskStorageReport *report, con
     return user;
 }
 
-static char *
-make_body(const MskStorageMonitor *self)
+MskStorageReport *
+msk_storage_monitor_report(const MskStorageMonitor *self)
 {
-    g_autoptr(MskStorageReport) report = msk_storage_report_new();
+    if (self == NULL || !self->has_report) {
+        return NULL;
+    }
+    MskStorageReport *report = msk_storage_report_new();
     const char *uuid = NULL;
     json_t *domain = NULL;
 
@@ -91,98 +88,14 @@ make_body(const MskStorageMonitor *self)
             g_array_append_val(report->users, user);
         }
     }
-    json_auto_t *body = json_pack("{s:{s:s, s:o, s:o}}", "storage_report", "hostname",
-                                  msk_monitor_hostname(self->monitor), "storages",
-                                  msk_storage_report_storages(report), "instances",
-                                  msk_storage_report_users(report));
-
-    return json_dumps(body, JSON_COMPACT);
-}
-
-static bool
-has_outage(const MskStorageMonitor *self)
-{
-    for (GTreeNode *at = g_tree_node_first(self->probes); at != NULL; at = g_tree_node_next(at)) {
-        if (msk_storage_is_broken(msk_probe_health(g_tree_node_value(at)))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static gboolean on_report_due(void *data);
-
-static void
-report_after(MskStorageMonitor *self, unsigned delay_ms)
-{
-    g_clear_handle_id(&self->report_timer, g_source_remove);
-    self->report_timer = g_timeout_add(delay_ms, on_report_due, self);
-}
-
-/* @problem: (transfer full) (nullable) */
-static void
-note_problem(MskStorageMonitor *self, char *problem)
-{
-    if (problem != NULL && self->problem == NULL) {
-        log_warning("the health of this host's storage cannot be reported, so the engine does not "
-                    "act on it: %s",
-                    problem);
-    } else if (problem == NULL && self->problem != NULL) {
-        log_info("the health of this host's storage is reported again");
-    }
-    g_free(self->problem);
-    self->problem = problem;
-}
-
-static void
-on_posted(const MskHttpAnswer *answer, const GError *error, void *data)
-{
-    MskStorageMonitor *self = data;
-    unsigned status = answer != NULL ? answer->status : 0;
-    unsigned period_s = has_outage(self) ? MSK_STORAGE_OUTAGE_REPORT_S : MSK_STORAGE_REPORT_S;
-
-    self->is_posting = false;
-    self->lacks_route = status == 404 || status == 405;
-    if (status == 401) {
-        msk_monitor_renew_token(self->monitor);
-    }
-    if (status / 100 == 2) {
-        note_problem(self, NULL);
-        report_after(self, self->has_news ? GATHER_MS : period_s * 1000);
-    } else if (self->lacks_route) {
-        note_problem(self, g_strdup("the API is Python Masakari's, or older than 0.4.0"));
-        report_after(self, WITHOUT_ROUTE_MS);
-    } else {
-        note_problem(self, answer != NULL ? g_strdup_printf("the API answered %u: %.300s", status,
-                                                            answer->body)
-                                          : g_strdup(error->message));
-        report_after(self, status == 400 || status == 403 ? period_s * 1000 : RETRY_MS);
-    }
-}
-
-static gboolean
-on_report_due(void *data)
-{
-    MskStorageMonitor *self = data;
-    g_autofree char *body = make_body(self);
-
-    self->report_timer = 0;
-    self->has_news = false;
-    self->is_posting =
-        body != NULL && msk_monitor_post(self->monitor, "/storage-reports", body, on_posted, self);
-    if (!self->is_posting) {
-        report_after(self, RETRY_MS); /* the notifier logs why it has no token */
-    }
-    return G_SOURCE_REMOVE;
+    return report;
 }
 
 static void
 report_soon(MskStorageMonitor *self)
 {
-    if (self->has_had_storage && !self->has_news && !self->is_posting && !self->lacks_route) {
-        report_after(self, GATHER_MS);
-    }
-    self->has_news = self->has_had_storage;
+    self->has_report = self->has_had_storage;
+    msk_monitor_review(self->monitor);
 }
 
 /* ---- probes ------------------------------------------------------------------------------ */
@@ -195,6 +108,8 @@ on_probe_changed(void *data)
     MskStorageMonitor *self = data;
 
     report_soon(self);
+    /* An outage that has ended and begun again differs only in its duration. */
+    msk_monitor_check_in_soon(self->monitor);
     read_after(self, GATHER_MS); /* one that has stopped failing may be unused by now */
 }
 
@@ -468,7 +383,6 @@ msk_storage_monitor_free(MskStorageMonitor *self)
         return;
     }
     g_clear_handle_id(&self->read_timer, g_source_remove);
-    g_clear_handle_id(&self->report_timer, g_source_remove);
     msk_worker_free(self->worker);
     g_tree_unref(self->probes);
     g_tree_unref(self->domains);
@@ -476,6 +390,5 @@ msk_storage_monitor_free(MskStorageMonitor *self)
     json_decref(self->map);
     msk_config_unref(self->config);
     g_free(self->marker_path);
-    g_free(self->problem);
     g_free(self);
 }

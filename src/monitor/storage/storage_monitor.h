@@ -5,11 +5,10 @@
  * storage_monitor: the part of the instance monitor that keeps a probe for each storage of the
  * host, and tells the API what they find.
  *
- *   libvirt's events ─▶ the domains' disks ─▶ storage_map.h ─▶ probe.h ─▶ POST /storage-reports
+ *   libvirt's events ─▶ the domains' disks ─▶ storage_map.h ─▶ probe.h ─▶ the check-in
  *
- * A report is not spooled: only the present state counts, and the engine has to know how old it is.
- * A host that has never had such a storage sends none. <state_dir>/has-storage remembers that it
- * has, because the engine then needs to hear that the storage or its instances are gone.
+ * A host that has never had such a storage has no report. <state_dir>/has-storage remembers that it
+ * has had one, because the engine then needs to hear that the storage or its instances are gone.
  *
  * Threads: belongs to the thread that iterates the default GMainContext; a worker asks libvirt.
  */
@@ -26,3 +25,7 @@ void msk_storage_monitor_free(MskStorageMonitor *self);
 /** msk_storage_monitor_changed: the disks or the state of a domain may have changed.
  *  @self: (nullable) @uuid: (nullable) NULL for all domains. */
 void msk_storage_monitor_changed(MskStorageMonitor *self, const char *uuid);
+
+/** msk_storage_monitor_report: @self: (nullable)
+ *  Returns: (transfer full) (nullable) NULL until libvirt and a probe have answered. */
+MskStorageReport *msk_storage_monitor_report(const MskStorageMonitor *self);

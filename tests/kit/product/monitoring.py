@@ -93,6 +93,17 @@ class Monitoring:
         """All POSTs so far."""
         return [json.loads(line) for line in whole_lines(self.dir / "posts.jsonl").splitlines()]
 
+    def check_ins(self, key="check_in"):
+        """The bodies of all check-ins so far, or with "storage_report" those of these reports."""
+        bodies = [json.loads(line)["body"]
+                  for line in whole_lines(self.dir / "check-ins.jsonl").splitlines()]
+        return [body[key] for body in bodies if key in body]
+
+    def wait_check_in(self, fits, timeout=60):
+        """Waits until the last check-in fits, and returns it."""
+        return wait_until(lambda: [one for one in self.check_ins()[-1:] if fits(one)], timeout,
+                          "a check-in that fits")[0]
+
     def events(self, uuid=None):
         """The vir_domain_event of all POSTs (of one instance); of what is no instance the event."""
         payloads = [post["body"]["notification"]["payload"] for post in self.posts()]
