@@ -35,7 +35,8 @@ foreach name : [
     'plan/lapses',
     'core/outage_log',
     'core/engine_metrics', 'core/triage', 'core/versioned_events', 'core/wishes', 'host/gates',
-    'host/liveness', 'host/next_step', 'instance/next_step', 'instance/restart_decision',
+    'host/liveness', 'host/next_step', 'host/silence',
+    'instance/next_step', 'instance/restart_decision',
     'libvirt/guest_wish', 'libvirt/host_boot', 'loop/engine_lock', 'move/pace',
     'nova/evacuation_step', 'nova/heartbeats', 'nova/instance_actions', 'nova/refusals',
     'plan/instance_rules', 'plan/planner', 'settings/engine_settings', 'settings/recovery_flow']

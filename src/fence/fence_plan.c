@@ -364,7 +364,10 @@ msk_fence_device_address(const MskFenceDevice *self)
         const char *value = g_hash_table_lookup(options, selectors[i]);
 
         if (value != NULL) {
-            g_string_append_printf(address, " %s=%s", selectors[i], value);
+            g_auto(GStrv) parts = g_strsplit(value, " ", -1);
+            g_autofree char *word = g_strjoinv("", parts);
+
+            g_string_append_printf(address, " %s=%s", selectors[i], word);
             g_string_truncate(address, address->len - (g_str_has_suffix(value, "/") ? 1 : 0));
             is_known = true;
         }
@@ -372,13 +375,38 @@ msk_fence_device_address(const MskFenceDevice *self)
     return is_known ? g_strdup(address->str) : NULL;
 }
 
+/* "plug=7,8" switches both outlets of a host with two power supplies. */
+static bool
+selectors_overlap(const char *one, const char *other)
+{
+    size_t name_length = strcspn(one, "=") + 1;
+
+    if (strncmp(one, other, name_length) != 0) {
+        return false;
+    }
+    g_auto(GStrv) values = g_strsplit(one + name_length, ",", -1);
+    g_auto(GStrv) others = g_strsplit(other + name_length, ",", -1);
+
+    for (char **value = values; *value != NULL; value++) {
+        if (g_strv_contains((const char *const *) others, *value)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Without systems_uri, fence_redfish takes the last system of a chassis, whichever that is. */
 bool
 msk_fence_addresses_overlap(const char *one, const char *other)
 {
-    size_t length = strlen(one);
+    g_auto(GStrv) words = g_strsplit(one, " ", -1);
+    g_auto(GStrv) others = g_strsplit(other, " ", -1);
+    bool overlap = g_strcmp0(words[0], others[0]) == 0;
 
-    return strncmp(one, other, length) == 0 && (other[length] == '\0' || other[length] == ' ');
+    for (size_t i = 1; overlap && words[0] != NULL && words[i] != NULL; i++) {
+        overlap = others[i] != NULL && selectors_overlap(words[i], others[i]);
+    }
+    return overlap;
 }
 
 /* ---- what an agent says ------------------------------------------------------------------ */

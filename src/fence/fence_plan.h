@@ -93,7 +93,8 @@ char *msk_fence_device_name(const MskFenceDevice *self);
 char *msk_fence_device_address(const MskFenceDevice *self);
 
 /** msk_fence_addresses_overlap: whether the device at @one may switch the machine of the device at
- *  @other. That is so if they are equal, or if only @other selects a plug or a system. */
+ *  @other. That is so if they have a plug in common, or if only @other selects a plug or a system.
+ */
 bool msk_fence_addresses_overlap(const char *one, const char *other);
 
 /** msk_fence_option_is_secret: whether the value of this option must not be shown. */

@@ -99,11 +99,12 @@ distrust_if_shared(GHashTable *claims, const char *host, MskFenceDevice *device)
             msk_host_name_match(other->host, host) < MSK_HOST_NAME_SHORT_AND_FULL) {
             device->trust = MSK_DEVICE_SHARED;
             g_free(device->distrust);
-            device->distrust = g_strdup_printf(
-                "%s %s, a fence device of host %s, %s host %s", device->agent, address, host,
-                g_str_equal(address, other->address) ? "is also that of"
-                                                     : "names no plug or system, and may switch",
-                other->host);
+            device->distrust = g_strdup_printf("%s %s, a fence device of host %s, %s host %s",
+                                               device->agent, address, host,
+                                               msk_fence_addresses_overlap(other->address, address)
+                                                   ? "is also that of"
+                                                   : "names no plug or system, and may switch",
+                                               other->host);
             return;
         }
     }

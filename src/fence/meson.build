@@ -5,7 +5,8 @@ fence = static_library('fence', 'agent_options.c', 'blocklist.c', 'blocklist_age
   dependencies: [system_dep, libvirt_dep, store_dep])
 fence_dep = declare_dependency(link_with: fence, dependencies: [system_dep, libvirt_dep, store_dep])
 
-foreach name : ['blocklist', 'fence_agent', 'fence_file', 'fence_host', 'fence_plan', 'proof']
+foreach name : ['blocklist', 'fence_agent', 'fence_file', 'fence_host', 'fence_plan',
+    'fence_survey', 'proof']
   test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: fence_dep),
     protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'fence'])
 endforeach
