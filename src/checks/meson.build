@@ -6,3 +6,8 @@ checks = static_library('checks', 'background.c', 'check_account.c', 'check_comp
   'settle.c', 'watch.c',
   include_directories: inc, dependencies: program_dep)
 checks_dep = declare_dependency(link_with: checks, dependencies: program_dep)
+
+foreach name : ['judgements', 'run', 'settle']
+  test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: checks_dep),
+    protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'checks'])
+endforeach
