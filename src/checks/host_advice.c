@@ -18,6 +18,31 @@ msk_host_advice_remedy(const MskHostAdvice *self)
                                  : g_strdup(self->advice);
 }
 
+/* Nobody has said that it has failed, so it may only be cut off from the control plane. */
+static MskHostAdvice
+advise_unreported(const MskHostRecord *status)
+{
+    return (MskHostAdvice){
+        g_strconcat("proof that it is off, or a sign of life: ",
+                    status->wait_reason != NULL ? status->wait_reason
+                                                : "it is silent, and no monitor has reported it",
+                    NULL),
+        "Check the host and its network. Warning: confirm only a host that is powered off, or its "
+        "instances run twice and corrupt their disks. Power it off, then run",
+        msk_gate_command(msk_gate_find("fencing"), status->host->name), true};
+}
+
+static MskHostAdvice
+advise_refuted(const MskHostRecord *status)
+{
+    return (MskHostAdvice){
+        g_strdup("an operator: it has lived through its evacuation, so the evacuated instances may "
+                 "run twice, on the same disks"),
+        "Power the host off now, and check the disks of those instances. Find out why it was taken "
+        "to be off. When it has booted, run",
+        msk_command_for_host("masakari-manage host return HOST", status->host->name), true};
+}
+
 static MskHostAdvice
 advise_failed(const MskHostRecord *status)
 {
@@ -25,6 +50,11 @@ advise_failed(const MskHostRecord *status)
     bool has_ended = (!status->attempts.is_claimed || status->wish.is_cancelled) &&
                      status->attempts.n_failed > 0;
 
+    if (status->evidence.is_unreported && msk_host_state_is_undecided(status->state) &&
+        status->evidence.proof_kind == NULL && !status->wish.is_cancelled &&
+        (status->waits_for == NULL || g_str_equal(status->waits_for, "fencing"))) {
+        return advise_unreported(status);
+    }
     /* A cancelled recovery is not held any more. One that a gate gave up still needs its remedy. */
     if (gate != NULL && (!has_ended || (gate->gives_up && !status->wish.is_cancelled))) {
         return (MskHostAdvice){g_strdup_printf("gate '%s': %s", gate->name, status->wait_reason),
@@ -92,6 +122,10 @@ advise(const MskHostRecord *status)
     MskHostState state = msk_host_record_shown_state(status);
     bool is_disabled = status->host->segment != NULL && !status->host->segment->enabled;
 
+    /* One that is missing again needs the advice for that. */
+    if (status->evidence.refuted_at.us != 0 && !msk_host_state_is_undecided(status->state)) {
+        return advise_refuted(status);
+    }
     if (!msk_host_is_alive(status) && status->state != MSK_HOST_DOWN &&
         (status->wish.maintenance || is_disabled ||
          (!msk_host_state_is_failed(state) && msk_attempts_are_over(&status->attempts)))) {

@@ -3,6 +3,7 @@
 
 #include "status/history_private.h"
 #include "store/records/event_rows.h"
+#include "store/records/findings.h"
 #include "store/tables/notification_rows.h"
 
 /* Events are read from this long before the period, for failures that last into it. */
@@ -11,12 +12,21 @@
 #define SAME_FAILURE_US (INT64_C(300) * G_USEC_PER_SEC)
 
 static void
+free_listing(void *instances)
+{
+    if (instances != NULL) {
+        g_ptr_array_unref(instances);
+    }
+}
+
+static void
 clear_builder(MskHistoryBuilder *self)
 {
     g_hash_table_unref(self->outages);
     g_hash_table_unref(self->host_entries);
     g_hash_table_unref(self->storage_entries);
     g_hash_table_unref(self->stalls);
+    g_hash_table_unref(self->listings);
     msk_host_overview_clear(&self->overview);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHistoryBuilder, clear_builder)
@@ -172,6 +182,9 @@ result_of(const MskHistoryEntry *entry)
 {
     const unsigned *n = entry->n_outages;
 
+    if (entry->is_refuted) {
+        return MSK_ENTRY_NEEDS_OPERATOR;
+    }
     if (msk_history_is_host_open(entry) || entry->lacks_storage || n[MSK_OUTAGE_IS_DOWN] > 0) {
         return entry->is_urgent ? MSK_ENTRY_NEEDS_OPERATOR : MSK_ENTRY_OPEN;
     }
@@ -278,12 +291,16 @@ bool
 msk_history_read_engines(MskHistory *self, MskStore *store, GError **error)
 {
     g_autoptr(GPtrArray) engines = NULL;
+    GPtrArray *findings = NULL;
     MskQueueFigure queue[MSK_N_NOTIFICATION_STATUSES];
 
     if (msk_store_engine_list(store, &engines, error) != MSK_STORE_DONE ||
-        msk_store_queue_figures(store, queue, error) != MSK_STORE_DONE) {
+        msk_store_queue_figures(store, queue, error) != MSK_STORE_DONE ||
+        msk_store_findings(store, &findings, error) != MSK_STORE_DONE) {
         return false;
     }
+    g_ptr_array_unref(self->findings);
+    self->findings = findings;
     self->n_unclaimed = queue[MSK_NOTIFICATION_NEW].count;
     self->n_engines = 0;
     for (unsigned i = 0; i < engines->len; i++) {
@@ -300,10 +317,13 @@ msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t un
         builder = {.entries = self->entries,
                    .outages = g_hash_table_new(g_str_hash, g_str_equal),
                    .stalls = g_hash_table_new(g_str_hash, g_str_equal),
+                   .listings = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_listing),
                    .host_entries = g_hash_table_new(g_str_hash, g_str_equal),
                    .storage_entries = g_hash_table_new(g_str_hash, g_str_equal)};
 
     g_ptr_array_set_size(self->entries, 0);
+    msk_down_list_free(self->down);
+    self->down = msk_down_list_new();
     if (!msk_history_read_engines(self, store, error) ||
         !read_events(self, store, since_us - LEAD_US, error)) {
         return false;
@@ -318,6 +338,7 @@ msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t un
     for (unsigned i = 0; self->list_instances != NULL && i < self->entries->len; i++) {
         msk_history_list_stranded(&builder, g_ptr_array_index(self->entries, i), self);
     }
+    msk_history_count_stranded(&builder, self);
     finish_entries(self->entries, since_us, until_us);
     return true;
 }
@@ -329,6 +350,8 @@ msk_history_new(void)
 
     self->entries = g_ptr_array_new_with_free_func(free_entry);
     self->events = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free);
+    self->findings = msk_findings_new();
+    self->down = msk_down_list_new();
     self->last_event_id = -1;
     return self;
 }
@@ -339,6 +362,8 @@ msk_history_free(MskHistory *self)
     if (self != NULL) {
         g_ptr_array_unref(self->entries);
         g_ptr_array_unref(self->events);
+        g_ptr_array_unref(self->findings);
+        msk_down_list_free(self->down);
         g_free(self);
     }
 }

@@ -12,6 +12,7 @@
  * Its text may come from users, so the caller makes it printable.
  */
 
+#include "engine/core/down_count.h"
 #include "store/db/store.h"
 #include "store/records/event.h"
 #include "store/records/instance_record.h"
@@ -90,6 +91,7 @@ struct MskHistoryEntry {
     GPtrArray *events;  /* MskEvent (owned by the history), the oldest first */
     unsigned n_outages[MSK_N_OUTAGE_STATES];
     bool lacks_storage; /* its host still does */
+    bool is_refuted;    /* its host has lived through the evacuation */
     bool is_hidden;     /* it is a part of another entry, or has turned out to be no failure */
 
     /* From the records, while it has not ended. */
@@ -109,6 +111,8 @@ typedef struct {
     GPtrArray *entries; /* MskHistoryEntry: those that have not ended, then the newest first */
     unsigned n_engines;
     int64_t n_unclaimed; /* notifications that no engine has taken */
+    GPtrArray *findings; /* MskFinding: those that are open now */
+    MskDownList *down;   /* what is down now, whatever the period */
 
     /* (nullable) Set by the caller, to list the missing hosts that no evacuation follows.
      * Returns: (transfer full) (nullable) (element-type MskInstance) */
@@ -133,7 +137,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskHistory, msk_history_free)
 bool msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t until_us,
                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_history_read_engines: updates only n_engines and n_unclaimed. */
+/** msk_history_read_engines: updates only n_engines, n_unclaimed and the findings. */
 bool msk_history_read_engines(MskHistory *self, MskStore *store,
                               GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
@@ -143,15 +147,20 @@ void msk_history_keep_notification(MskHistory *self, const char *uuid);
 typedef struct {
     unsigned n_outages[MSK_N_OUTAGE_STATES];
     unsigned n_to_recover; /* all but the dropped ones */
-    unsigned n_down;       /* now, also those that were left on a host that is still missing */
-    unsigned n_unlisted;   /* missing hosts whose instances are not listed */
-    unsigned n_left;       /* left down on a living host, and not seen since */
+    unsigned n_down;       /* these three are of MskHistory.down */
+    unsigned n_crashed;
+    unsigned n_unlisted;
+    bool lacks_outages; /* the instances of a failed host are not among them */
+    unsigned n_left;    /* left down on a living host, and not seen since */
     unsigned n_results[MSK_N_ENTRY_RESULTS];
     int64_t median_us; /* of the outages of instances that are back */
     int64_t longest_us;
 } MskHistoryTotals;
 
 MskHistoryTotals msk_history_totals(const MskHistory *self);
+
+/** msk_history_count_left: @ret: (out) n_left of the last day, for views that show no history. */
+bool msk_history_count_left(MskStore *store, unsigned *ret, GError **error);
 
 /** msk_history_entry_kind: Returns: (static) for scripts. */
 const char *msk_history_entry_kind(const MskHistoryEntry *self);

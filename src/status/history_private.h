@@ -6,13 +6,14 @@
 #include "status/history.h"
 #include "store/records/host_states.h"
 
-/* While the entries are built. The tables own nothing. */
+/* While the entries are built. Only one table owns its values. */
 typedef struct {
     GPtrArray *entries;
     GHashTable *outages;      /* an instance's uuid to its last MskOutage */
     GHashTable *host_entries; /* a host's uuid to its last entry of a failure or a reboot */
     GHashTable *storage_entries;
     GHashTable *stalls;       /* as @outages, but these are only known from a storage report */
+    GHashTable *listings;     /* owns them: a host's name to a GPtrArray of MskInstance, or NULL */
     MskHostOverview overview; /* read after the events */
 } MskHistoryBuilder;
 
@@ -54,6 +55,8 @@ bool msk_history_note_records(MskHistoryBuilder *self, const MskHistory *history
                               GError **error);
 void msk_history_list_stranded(MskHistoryBuilder *self, MskHistoryEntry *entry,
                                const MskHistory *history);
+/** msk_history_count_stranded: completes history->down. */
+void msk_history_count_stranded(MskHistoryBuilder *self, const MskHistory *history);
 
 /* ---- history_storage.c ----------------------------------------------------------------------- */
 

@@ -16,6 +16,17 @@ is_unrecovered(const MskHostRecord *record)
            (msk_host_state_is_failed(record->state) || !msk_host_is_alive(record));
 }
 
+/* Each host is queried once for a history. Returns: (nullable) (element-type MskInstance) */
+static const GPtrArray *
+list_instances(MskHistoryBuilder *self, const MskHistory *history, const char *host)
+{
+    if (history->list_instances != NULL && !g_hash_table_contains(self->listings, host)) {
+        g_hash_table_insert(self->listings, g_strdup(host),
+                            history->list_instances(history->list_data, host));
+    }
+    return g_hash_table_lookup(self->listings, host);
+}
+
 static void
 take_advice(const MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHostRecord *record,
             bool is_urgent)
@@ -49,6 +60,11 @@ note_host_record(MskHistoryBuilder *self, const MskHostRecord *record, GHashTabl
         entry = msk_history_begin_host_failure(self, entry, &failure, !is_failed);
         take_advice(self, entry, record, !is_failed || entry->n_outages[MSK_OUTAGE_IS_DOWN] > 0);
         g_hash_table_add(open, entry);
+    }
+    if (record->evidence.refuted_at.us != 0) {
+        entry = entry != NULL ? entry : msk_history_add_entry(self, &failure);
+        entry->is_refuted = true;
+        take_advice(self, entry, record, true);
     }
     if (entry != NULL) {
         entry->is_host_missing = !msk_host_is_alive(record);
@@ -161,9 +177,7 @@ confirm_cancelled(MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHist
     if (!has_unconfirmed) {
         return;
     }
-    g_autoptr(GPtrArray) instances = history->list_instances != NULL
-                                         ? history->list_instances(history->list_data, entry->host)
-                                         : NULL;
+    const GPtrArray *instances = list_instances(self, history, entry->host);
 
     entry->is_listed = instances != NULL;
     for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
@@ -219,9 +233,10 @@ msk_history_note_records(MskHistoryBuilder *self, const MskHistory *history, Msk
         g_hash_table_new_full(g_str_hash, g_str_equal, NULL, (GDestroyNotify) msk_host_record_free);
 
     if (msk_store_host_overview(store, &self->overview, error) != MSK_STORE_DONE ||
-        msk_store_down_list(store, NULL, &down, error) != MSK_STORE_DONE) {
+        msk_store_down_and_crashed(store, &down, error) != MSK_STORE_DONE) {
         return false;
     }
+    msk_down_list_add_records(history->down, down);
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
         const MskHostRecord *record = g_ptr_array_index(self->overview.troubled, i);
 
@@ -234,7 +249,9 @@ msk_history_note_records(MskHistoryBuilder *self, const MskHistory *history, Msk
         const MskInstanceRecord *record = g_ptr_array_index(down, i);
         MskHostRecord *host = NULL;
 
-        if (!find_host(store, hosts, record->host_uuid, &host, error)) {
+        /* Nothing says when a crash happened for which the engine does not wait. */
+        if (record->state != MSK_AT_REST &&
+            !find_host(store, hosts, record->host_uuid, &host, error)) {
             return false;
         }
         if (host != NULL) {
@@ -261,7 +278,7 @@ msk_history_list_stranded(MskHistoryBuilder *self, MskHistoryEntry *entry,
     }
     const MskHistoryFailure failure = {MSK_FAILURE_HOST, entry->host_uuid, entry->host,
                                        entry->start_us};
-    g_autoptr(GPtrArray) instances = history->list_instances(history->list_data, entry->host);
+    const GPtrArray *instances = list_instances(self, history, entry->host);
 
     entry->is_listed = instances != NULL;
     for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
@@ -285,5 +302,30 @@ msk_history_list_stranded(MskHistoryBuilder *self, MskHistoryEntry *entry,
     if (entry->is_on_maintenance &&
         (instances == NULL || entry->n_outages[MSK_OUTAGE_IS_DOWN] > 0)) {
         entry->is_urgent = true;
+    }
+}
+
+/* `watch` lists a host only once a minute, and sees its instances leave in the events. */
+void
+msk_history_count_stranded(MskHistoryBuilder *self, const MskHistory *history)
+{
+    for (unsigned i = 0; i < self->overview.troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(self->overview.troubled, i);
+        const MskHistoryEntry *entry = g_hash_table_lookup(self->host_entries, host->host->uuid);
+        g_autoptr(GPtrArray) running = msk_instances_to_run(
+            msk_host_strands_instances(host) ? list_instances(self, history, host->host->name)
+                                             : NULL);
+
+        for (unsigned k = running != NULL && !msk_host_is_alive(host) ? running->len : 0; k > 0;
+             k--) {
+            const MskOutage *last = g_hash_table_lookup(self->outages, running->pdata[k - 1]);
+
+            if (last != NULL && last->entry == entry &&
+                ((last->state == MSK_OUTAGE_IS_BACK && last->target != NULL) ||
+                 last->state == MSK_OUTAGE_IS_DROPPED)) {
+                g_ptr_array_remove_index_fast(running, k - 1);
+            }
+        }
+        msk_down_list_add_host(history->down, host, running);
     }
 }

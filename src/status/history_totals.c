@@ -13,28 +13,41 @@ compare_durations(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
+static unsigned
+count_crashed(const MskDownList *down)
+{
+    GHashTableIter iter;
+    void *instance = NULL;
+    unsigned n = 0;
+
+    g_hash_table_iter_init(&iter, down->instances);
+    while (g_hash_table_iter_next(&iter, NULL, &instance)) {
+        n += ((const MskDownInstance *) instance)->kind == MSK_DOWN_CRASHED ? 1 : 0;
+    }
+    return n;
+}
+
 MskHistoryTotals
 msk_history_totals(const MskHistory *self)
 {
-    MskHistoryTotals totals = {0};
+    MskHistoryTotals totals = {.n_down = msk_down_list_count(self->down),
+                               .n_crashed = count_crashed(self->down),
+                               .n_unlisted = self->down->n_unlisted};
     g_autoptr(GArray) durations = g_array_new(FALSE, FALSE, sizeof(int64_t));
 
     for (unsigned i = 0; i < self->entries->len; i++) {
         const MskHistoryEntry *entry = g_ptr_array_index(self->entries, i);
 
         totals.n_results[entry->result]++;
-        totals.n_down += entry->n_outages[MSK_OUTAGE_IS_DOWN] +
-                         (entry->is_host_missing ? entry->n_outages[MSK_OUTAGE_IS_LEFT_DOWN] : 0);
-        if (entry->host_state == MSK_ENTRY_HOST_FAILED && !entry->is_listed) {
-            totals.n_unlisted++;
-        }
+        totals.lacks_outages |= entry->host_state == MSK_ENTRY_HOST_FAILED && !entry->is_listed;
         for (unsigned j = 0; j < entry->outages->len; j++) {
             const MskOutage *outage = g_ptr_array_index(entry->outages, j);
             int64_t duration_us = outage->end_us - outage->start_us;
 
             totals.n_outages[outage->state]++;
             totals.n_left += outage->state == MSK_OUTAGE_IS_LEFT_DOWN && !entry->is_host_missing &&
-                             !outage->has_successor;
+                             !outage->has_successor &&
+                             msk_down_list_find(self->down, outage->uuid) == NULL;
             totals.n_to_recover += outage->state != MSK_OUTAGE_IS_DROPPED ? 1 : 0;
             if (outage->state == MSK_OUTAGE_IS_BACK) {
                 g_array_append_val(durations, duration_us);
@@ -47,6 +60,18 @@ msk_history_totals(const MskHistory *self)
         totals.longest_us = g_array_index(durations, int64_t, durations->len - 1);
     }
     return totals;
+}
+
+bool
+msk_history_count_left(MskStore *store, unsigned *ret, GError **error)
+{
+    g_autoptr(MskHistory) history = msk_history_new();
+
+    if (!msk_history_read(history, store, g_get_real_time() - G_TIME_SPAN_DAY, 0, error)) {
+        return false;
+    }
+    *ret = msk_history_totals(history).n_left;
+    return true;
 }
 
 const char *

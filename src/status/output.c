@@ -266,3 +266,12 @@ msk_down_now_text(MskDownNow down)
     }
     return g_strchug(g_string_free(text, FALSE));
 }
+
+char *
+msk_left_down_text(unsigned n_left)
+{
+    return n_left == 0 ? NULL
+                       : g_strdup_printf("%u instance%s left down in the last 24 hours, and may "
+                                         "still be down; see 'masakari-status report'.",
+                                         n_left, n_left == 1 ? " was" : "s were");
+}

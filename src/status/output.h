@@ -63,5 +63,9 @@ typedef struct {
 /** msk_down_now_text: Returns: (transfer full) the sentences with which the commands begin. */
 char *msk_down_now_text(MskDownNow down);
 
+/** msk_left_down_text: Returns: (transfer full) (nullable) for views without a period; NULL for 0.
+ */
+char *msk_left_down_text(unsigned n_left);
+
 #define MSK_NO_ENGINE_TEXT                                                                         \
     "No masakari-engine is running: nothing is recovered, and these states may be out of date."

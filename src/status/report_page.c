@@ -4,6 +4,8 @@
 
 #include "status/report.h"
 
+#include "status/open_findings.h"
+
 #include <stdarg.h>
 #include <string.h>
 
@@ -497,6 +499,32 @@ add_to_do(GString *html, const MskReport *report, unsigned n)
     g_string_append(html, "</ul></section>");
 }
 
+static void
+add_findings(GString *html, const MskReport *report)
+{
+    const GPtrArray *findings = report->history->findings;
+
+    g_string_append(html, "<section class=\"card to-do\" id=\"findings\"><h2>Findings that are "
+                          "open now</h2><ul>");
+    for (unsigned i = 0; i < MIN(findings->len, MAX_TO_DO); i++) {
+        const MskFinding *finding = g_ptr_array_index(findings, i);
+        g_autofree char *title = msk_open_finding_title(finding, true);
+        g_autofree char *cause = msk_open_finding_cause(finding);
+
+        add(html, "<li><strong><bdi>%s</bdi></strong><p>", title);
+        add_text(html, report, cause);
+        if (finding->remedy != NULL) {
+            g_string_append(html, "</p><p><strong>To do:</strong> ");
+            add_text(html, report, finding->remedy);
+        }
+        g_string_append(html, "</p></li>");
+    }
+    if (findings->len > MAX_TO_DO) {
+        add(html, "<li>masakari-status findings has %u more.</li>", findings->len - MAX_TO_DO);
+    }
+    g_string_append(html, "</ul></section>");
+}
+
 /* The first entries are drawn last, so that no other mark hides them. */
 static void
 add_overview(GString *html, const MskReport *report, unsigned n)
@@ -544,6 +572,9 @@ msk_report_page(const MskReport *self)
     }
     if (totals.n_results[MSK_ENTRY_NEEDS_OPERATOR] > 0) {
         add_to_do(html, self, totals.n_results[MSK_ENTRY_NEEDS_OPERATOR]);
+    }
+    if (self->since_us != 0 && self->history->findings->len > 0) {
+        add_findings(html, self);
     }
     if (n > 1 && self->since_us != 0) {
         add_overview(html, self, MIN(n, MAX_DRAWN));

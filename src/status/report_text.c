@@ -5,6 +5,7 @@
 #include "status/report.h"
 
 #include "base/wrap.h"
+#include "status/open_findings.h"
 
 #define WIDTH        100
 #define DAY_AND_TIME "%Y-%m-%d %H:%M:%S"
@@ -50,14 +51,19 @@ msk_report_count(const MskHistoryEntry *entry)
 char *
 msk_report_down_now(const MskHistoryTotals *totals)
 {
-    return msk_down_now_text((MskDownNow){
+    g_autofree char *down = msk_down_now_text((MskDownNow){
         .n_instances = totals->n_down, .n_unlisted = totals->n_unlisted, .n_left = totals->n_left});
+
+    return totals->n_crashed == 0
+               ? g_steal_pointer(&down)
+               : g_strdup_printf("%s 'masakari-status hosts' names the %u that crashed.", down,
+                                 totals->n_crashed);
 }
 
 const char *
 msk_report_uncounted(const MskHistoryTotals *totals)
 {
-    return totals->n_unlisted > 0 ? ", without those of hosts that could not be listed" : "";
+    return totals->lacks_outages ? ", without those of hosts that could not be listed" : "";
 }
 
 char *
@@ -181,6 +187,10 @@ msk_report_text(const MskReport *self)
     for (unsigned i = 0; i < entries->len; i++) {
         add_entry(out, self, g_ptr_array_index(entries, i));
     }
+    if (self->since_us != 0 && self->history->findings->len > 0) {
+        g_string_append(out, "\nFindings that are open now:\n");
+        msk_open_findings_append(out, self->history->findings);
+    }
     return g_string_free(out, FALSE);
 }
 
@@ -243,9 +253,11 @@ msk_report_json(const MskReport *self)
         msk_json_push(failures, describe_entry(self, g_ptr_array_index(self->history->entries, i)));
     }
     msk_json_append(out,
-                    json_pack("{s:o, s:o, s:i, s:i, s:i, s:o}", "since",
+                    json_pack("{s:o, s:o, s:i, s:i, s:i, s:i, s:o, s:o}", "since",
                               msk_json_time(self->since_us), "until", msk_json_time(self->until_us),
                               "engines", self->history->n_engines, "instances_down", totals.n_down,
-                              "hosts_not_counted", totals.n_unlisted, "failures", failures));
+                              "hosts_not_counted", totals.n_unlisted, "instances_left_down",
+                              totals.n_left, "failures", failures, "findings",
+                              msk_open_findings_json(self->history->findings)));
     return g_string_free(out, FALSE);
 }

@@ -10,9 +10,11 @@
 #include "base/wrap.h"
 #include "engine/core/host_backend.h"
 #include "engine/plan/forecast.h"
+#include "engine/plan/lapses.h"
 #include "program/find.h"
 #include "program/operator_context.h"
 #include "checks/host_advice.h"
+#include "status/open_findings.h"
 #include "status/report.h"
 #include "status/status_commands.h"
 #include "store/records/host_states.h"
@@ -27,11 +29,15 @@ typedef struct {
     MskSurvey *survey;
     GArray *verdicts; /* MskVerdict: those that are shown */
     unsigned n_fates[MSK_FATE_STAYS + 1];
-    unsigned n_excluded; /* of those that stay */
-    GPtrArray *down;     /* MskInstanceRecord, of all hosts */
-    GHashTable *down_by_uuid;
+    unsigned n_excluded;     /* of those that stay */
+    unsigned n_crash_unseen; /* the same; only their restart would fail */
+    MskDownList *down;
     MskHostOverview hosts;
-    unsigned n_down;     /* with those of missing hosts, which have no record yet */
+    MskFindingsBasis basis;
+    GHashTable *sources; /* MskTarget: the hosts that the output is about */
+    GPtrArray *lapses;   /* MskFinding, of the survey: those that break a link of these hosts */
+    unsigned n_left;     /* see msk_history_count_left() */
+    bool ignores_lapses;
     unsigned n_down_now; /* of the verdicts; these are not among n_fates */
     GPtrArray *notes;    /* char * */
     GHashTable *silent;  /* MskTarget: hosts without a heartbeat, on which instances should run */
@@ -44,8 +50,10 @@ clear_forecast(Forecast *self)
     msk_host_overview_clear(&self->hosts);
     msk_history_free(self->engines);
     g_clear_pointer(&self->silent, g_hash_table_unref);
-    g_clear_pointer(&self->down_by_uuid, g_hash_table_unref);
-    g_clear_pointer(&self->down, g_ptr_array_unref);
+    g_clear_pointer(&self->sources, g_hash_table_unref);
+    g_clear_pointer(&self->lapses, g_ptr_array_unref);
+    g_clear_pointer(&self->down, msk_down_list_free);
+    msk_findings_basis_clear(&self->basis);
     g_clear_pointer(&self->notes, g_ptr_array_unref);
     g_clear_pointer(&self->verdicts, g_array_unref);
     g_clear_pointer(&self->survey, msk_survey_free);
@@ -60,36 +68,57 @@ load_hosts(Forecast *self, MskCommandCall *call, MskSurveyScope scope, GError **
 {
     MskStore *store = msk_command_store(call, error);
 
+    self->ignores_lapses = msk_command_flag(call, "--ignore-lapses");
     self->survey = msk_survey_new(scope);
     self->silent = g_hash_table_new(NULL, NULL);
+    self->sources = g_hash_table_new(NULL, NULL);
+    self->lapses = g_ptr_array_new();
+    self->down = msk_down_list_new();
     self->engines = msk_history_new();
     self->notes = g_ptr_array_new_with_free_func(g_free);
     msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
     if (store != NULL) {
         self->opened = msk_operator_context_new(call->config, store, NULL, error);
     }
-    if (self->opened == NULL || !msk_history_read_engines(self->engines, store, error) ||
-        msk_survey_load_hosts(self->survey, &self->opened->context, error) != MSK_STORE_DONE ||
-        msk_store_host_overview(store, &self->hosts, error) != MSK_STORE_DONE ||
-        msk_store_down_and_crashed(store, &self->down, error) != MSK_STORE_DONE) {
+    return self->opened != NULL && msk_history_read_engines(self->engines, store, error) &&
+           msk_survey_load_hosts(self->survey, &self->opened->context, error) == MSK_STORE_DONE &&
+           msk_store_host_overview(store, &self->hosts, error) == MSK_STORE_DONE &&
+           msk_findings_basis_read(&self->basis, store, error);
+}
+
+static bool
+read_cloud(Forecast *self, GError **error)
+{
+    const MskRecoveryContext *context = &self->opened->context;
+    g_autoptr(GPtrArray) records = NULL;
+
+    if (!msk_survey_read(self->survey, context, error) ||
+        (!self->ignores_lapses && !msk_survey_load_lapses(self->survey, context, error)) ||
+        msk_store_down_and_crashed(context->store, &records, error) != MSK_STORE_DONE) {
         return false;
     }
-    self->down_by_uuid = g_hash_table_new(g_str_hash, g_str_equal);
-    for (unsigned i = 0; i < self->down->len; i++) {
-        MskInstanceRecord *row = g_ptr_array_index(self->down, i);
+    msk_down_list_add_records(self->down, records);
+    for (unsigned i = 0; i < self->hosts.troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(self->hosts.troubled, i);
+        g_autoptr(GPtrArray) running =
+            msk_instances_to_run(msk_survey_host(self->survey, host->host->name)->instances);
 
-        g_hash_table_insert(self->down_by_uuid, row->uuid, row);
+        msk_down_list_add_host(self->down, host, running);
     }
     return true;
 }
 
-/* Returns: (nullable) why an instance that should run is waiting for its host or its storage. */
-static const MskInstanceRecord *
+/* A record on a host that the instance has left says nothing about it on a host that lives.
+ * Returns: (nullable) */
+static const MskDownInstance *
 find_down(const Forecast *self, const MskVerdict *verdict)
 {
-    const MskInstanceRecord *row = g_hash_table_lookup(self->down_by_uuid, verdict->instance->uuid);
+    const MskDownInstance *down = msk_down_list_find(self->down, verdict->instance->uuid);
 
-    return row != NULL && g_strcmp0(row->host_uuid, verdict->source->uuid) == 0 ? row : NULL;
+    return down != NULL && (verdict->source->is_dead ||
+                            g_strcmp0(down->host_uuid, verdict->source->uuid) == 0)
+               ? down
+               : NULL;
 }
 
 /* Returns: (nullable) the record of the instance's host, unless that is at rest. */
@@ -113,33 +142,66 @@ may_be_down(const Forecast *self, const MskVerdict *verdict)
            msk_host_lacks_heartbeat(verdict->source, find_troubled(self, verdict));
 }
 
-typedef struct {
-    const char *name; /* NULL unless the instance is down */
-    const char *text;
-} Outage;
-
-static Outage
-find_outage(const Forecast *self, const MskVerdict *verdict)
-{
-    const MskInstanceRecord *record = find_down(self, verdict);
-    const MskHostRecord *host = verdict->instance->should_run ? find_troubled(self, verdict) : NULL;
-    Outage outage = {0};
-
-    if (record != NULL) {
-        outage = (Outage){msk_down_shown_name(record), msk_down_describe(record)};
-    } else if (host != NULL && host->evidence.absence != MSK_ABSENCE_NONE) {
-        outage = (Outage){"host_missing", "its host is missing; see 'masakari-status hosts'"};
-    } else if (host != NULL && msk_host_stalls(host, verdict->instance->uuid)) {
-        outage =
-            (Outage){"no_storage", "its host cannot reach its disks; see 'masakari-status hosts'"};
-    }
-    return outage;
-}
-
 static void
 add_note(Forecast *self, const char *text)
 {
     g_ptr_array_add(self->notes, g_strdup(text));
+}
+
+static bool
+concerns_source(const Forecast *self, const MskFinding *finding)
+{
+    GHashTableIter iter;
+    void *key = NULL;
+
+    if (finding->host != NULL) {
+        return g_hash_table_contains(self->sources,
+                                     g_hash_table_lookup(self->survey->by_name, finding->host));
+    }
+    g_hash_table_iter_init(&iter, self->sources);
+    while (g_hash_table_iter_next(&iter, &key, NULL)) {
+        const MskTarget *host = key;
+
+        if (msk_finding_concerns(finding, host->name, host->segment_name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* @with_crashes: the output is also about restarts. */
+static void
+choose_lapses(Forecast *self, bool with_crashes)
+{
+    for (unsigned i = 0; i < self->survey->findings->len; i++) {
+        MskFinding *finding = g_ptr_array_index(self->survey->findings, i);
+
+        if (finding->lapse != MSK_LAPSE_NONE &&
+            (with_crashes || finding->lapse != MSK_LAPSE_CRASH_UNSEEN) &&
+            concerns_source(self, finding)) {
+            g_ptr_array_add(self->lapses, finding);
+        }
+    }
+}
+
+static bool
+is_verified(const Forecast *self, const MskTarget *host)
+{
+    return host->uuid != NULL && g_hash_table_contains(self->basis.verified, host->uuid);
+}
+
+static unsigned
+count_unverified(const Forecast *self)
+{
+    GHashTableIter iter;
+    void *key = NULL;
+    unsigned n = 0;
+
+    g_hash_table_iter_init(&iter, self->sources);
+    while (g_hash_table_iter_next(&iter, &key, NULL)) {
+        n += ((const MskTarget *) key)->uuid != NULL && !is_verified(self, key) ? 1 : 0;
+    }
+    return n;
 }
 
 /* What the verdicts cannot say. */
@@ -148,6 +210,7 @@ add_notes(Forecast *self)
 {
     MskHostSettings settings =
         msk_engine_settings_host(&self->opened->settings, NULL, g_get_real_time());
+    g_autofree char *unverified = msk_not_verified_text(count_unverified(self));
 
     for (unsigned i = 0; i < self->survey->gaps->len; i++) {
         g_ptr_array_add(self->notes, g_strconcat("The forecast does not know ",
@@ -165,12 +228,20 @@ add_notes(Forecast *self)
     if (self->survey->cloud.has_scheduler) {
         add_note(self, "Nova's scheduler chooses the hosts. The forecast does not see its cells, "
                        "its custom filters, or what images and ports ask for.");
-        add_note(self,
-                 "The forecast assumes that each host can be fenced. 'masakari-status doctor' "
-                 "checks that, for Pacemaker with '--only cluster'.");
     } else if (*settings.shared_paths == '\0') {
         add_note(self, "The forecast assumes that all hosts see all disks. To have that checked, "
                        "set [host_failure] shared_storage_paths.");
+    }
+    if (unverified != NULL) {
+        add_note(self, unverified);
+    }
+    if (self->ignores_lapses) {
+        add_note(self, "The forecast assumes that an engine runs, that nothing holds a recovery, "
+                       "and that no finding is open.");
+    } else if (self->engines->n_engines == 0) {
+        add_note(self, "To see what would come back once an engine runs, add --ignore-lapses.");
+    } else if (!self->basis.are_current) {
+        add_note(self, MSK_NO_CHECKS_TEXT);
     }
 }
 
@@ -180,26 +251,41 @@ is_excluded(const MskVerdict *verdict)
     return msk_reason_type(verdict->reason)->cause == MSK_CAUSE_EXCLUSION;
 }
 
+/* The API takes no notification of a host that is in no segment, or is not to be recovered. */
+static bool
+is_restart_wanted(const MskVerdict *verdict)
+{
+    MskReason obstacle = verdict->source->obstacle;
+
+    return verdict->instance->is_restarted &&
+           (obstacle == MSK_REASON_NONE || obstacle == MSK_REASON_NO_FENCE_DEVICE);
+}
+
+static MskFate
+protection_of(const MskVerdict *verdict)
+{
+    return msk_verdict_protection(*verdict, verdict->instance->is_restarted).fate;
+}
+
 /* @is_of_present: an instance that is down is then not counted as protected, or as anything else.
  */
 static void
 count_fates(Forecast *self, bool is_of_present)
 {
-    self->n_down = g_hash_table_size(self->down_by_uuid);
     for (unsigned i = 0; i < self->verdicts->len; i++) {
         const MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
 
-        if (is_of_present && find_outage(self, verdict).name != NULL) {
+        if (is_of_present && find_down(self, verdict) != NULL) {
             self->n_down_now++;
-            self->n_down += !g_hash_table_contains(self->down_by_uuid, verdict->instance->uuid);
         } else {
             bool is_in_doubt = is_of_present && may_be_down(self, verdict);
+            MskFate fate = is_of_present ? protection_of(verdict) : verdict->fate;
 
             if (is_in_doubt) {
                 g_hash_table_add(self->silent, (void *) (uintptr_t) verdict->source); /* a key */
             }
-            self->n_fates[is_in_doubt && verdict->fate == MSK_FATE_RECOVERED ? MSK_FATE_UNCERTAIN
-                                                                             : verdict->fate]++;
+            self->n_fates[is_in_doubt && fate == MSK_FATE_RECOVERED ? MSK_FATE_UNCERTAIN : fate]++;
+            self->n_crash_unseen += fate != verdict->fate ? 1 : 0;
             self->n_excluded += is_excluded(verdict) ? 1 : 0;
         }
     }
@@ -211,14 +297,18 @@ loses_disk(const MskVerdict *verdict)
     return verdict->fate != MSK_FATE_STAYS && verdict->instance->disk_loss != MSK_DISK_KEPT;
 }
 
-/* The API takes no notification of a host that is in no segment, or is not to be recovered. */
 static bool
 is_restarted(const MskVerdict *verdict)
 {
-    MskReason obstacle = verdict->source->obstacle;
+    return is_restart_wanted(verdict) && verdict->source->restart_lapse == MSK_REASON_NONE;
+}
 
-    return verdict->instance->is_restarted &&
-           (obstacle == MSK_REASON_NONE || obstacle == MSK_REASON_NO_FENCE_DEVICE);
+/* A verdict with a lapse still has the target that the instance would have had. */
+static const char *
+target_of(const MskVerdict *verdict)
+{
+    return verdict->target != NULL && verdict->fate != MSK_FATE_STAYS ? verdict->target->name
+                                                                      : NULL;
 }
 
 static bool
@@ -263,23 +353,28 @@ name_of(const MskInstance *instance)
 static json_t *
 describe_verdict(const Forecast *self, const MskVerdict *verdict)
 {
-    Outage down = find_outage(self, verdict);
+    const MskDownInstance *down = find_down(self, verdict);
     const MskInstance *instance = verdict->instance;
     bool has_reason = verdict->reason != MSK_REASON_NONE;
     g_autofree char *text = has_reason ? msk_verdict_text(verdict) : NULL;
 
     return json_pack(
-        "{s:o, s:o, s:o, s:o, s:s, s:b, s:I, s:b, s:b, s:s, s:o, s:s?, s:o, s:b, s:s?, s:o, s:b}",
+        "{s:o, s:o, s:o, s:o, s:s, s:b, s:I, s:b, s:b, s:s, s:o, s:s?, s:o, s:b, s:s?, s:o, s:b, "
+        "s:b, s:b}",
         "uuid", msk_json_text(instance->uuid), "name", msk_json_text(instance->name), "host",
         msk_json_text(verdict->source->name), "segment",
         msk_json_text(verdict->source->segment_name), "wanted", wanted_state(self, verdict),
         "marked", instance->is_marked, "priority", (json_int_t) instance->priority,
         "restarted_after_crash", is_restarted_after_crash(verdict), "restarted_after_hang",
         is_restarted_after_hang(verdict), "outcome", msk_fate_name(verdict->fate), "target",
-        msk_json_text(verdict->target != NULL ? verdict->target->name : NULL), "reason",
+        msk_json_text(target_of(verdict)), "reason",
         has_reason ? msk_reason_type(verdict->reason)->name : NULL, "text", msk_json_text(text),
-        "local_disk", instance->disk_loss != MSK_DISK_KEPT, "down", down.name, "down_text",
-        msk_json_text(down.text), "no_heartbeat", may_be_down(self, verdict));
+        "local_disk", instance->disk_loss != MSK_DISK_KEPT, "down",
+        down != NULL ? msk_down_kind_name(down->kind) : NULL, "down_text",
+        msk_json_text(down != NULL ? down->text : NULL), "no_heartbeat", may_be_down(self, verdict),
+        "protected",
+        down == NULL && !may_be_down(self, verdict) && protection_of(verdict) == MSK_FATE_RECOVERED,
+        "verified", is_verified(self, verdict->source));
 }
 
 static json_t *
@@ -295,7 +390,9 @@ describe_forecast(const Forecast *self)
     for (unsigned i = 0; i < self->notes->len; i++) {
         msk_json_push(notes, msk_json_text(self->notes->pdata[i]));
     }
-    return json_pack("{s:o, s:o}", "instances", instances, "notes", notes);
+    return json_pack("{s:o, s:o, s:o, s:b}", "instances", instances, "notes", notes, "findings",
+                     msk_open_findings_json(self->lapses), "findings_current",
+                     self->basis.are_current);
 }
 
 /* ---- as text ----------------------------------------------------------------------------- */
@@ -318,6 +415,15 @@ add_paragraphs(GString *out, const GPtrArray *notes)
 
         g_string_append_c(out, '\n');
         msk_append_wrapped(out, "", WIDTH, line);
+    }
+}
+
+static void
+add_lapses(GString *out, const Forecast *self)
+{
+    if (self->lapses->len > 0) {
+        g_string_append(out, "\nThese findings break the protection:\n");
+        msk_open_findings_append(out, self->lapses);
     }
 }
 
@@ -345,10 +451,16 @@ add_counts(GString *out, const Forecast *self, const char *recovered, const char
 static char *
 format_why(const Forecast *self, const MskVerdict *verdict)
 {
-    Outage down = find_outage(self, verdict);
+    const MskDownInstance *down = find_down(self, verdict);
+    MskReason restart_lapse = verdict->source->restart_lapse;
     g_autofree char *reason = msk_verdict_text(verdict);
     GString *text = g_string_new(reason);
 
+    if (self->survey->scope == MSK_SURVEY_ALL && is_restart_wanted(verdict) &&
+        restart_lapse != MSK_REASON_NONE && restart_lapse != verdict->reason) {
+        g_string_append_printf(text, "%s%s", text->len > 0 ? "; " : "",
+                               msk_reason_type(restart_lapse)->text);
+    }
     if (is_restarted(verdict) && verdict->instance->restart_obstacle == MSK_REASON_VTPM_SECRET) {
         g_string_append_printf(text, "%sit is not stopped if it hangs: %s",
                                text->len > 0 ? "; " : "",
@@ -363,8 +475,8 @@ format_why(const Forecast *self, const MskVerdict *verdict)
         g_string_append_printf(text, "%sits local disk is lost unless the hosts share it",
                                text->len > 0 ? "; " : "");
     }
-    if (down.name != NULL) {
-        g_string_append_printf(text, "%sDOWN NOW: %s", text->len > 0 ? "; " : "", down.text);
+    if (down != NULL) {
+        g_string_append_printf(text, "%sDOWN NOW: %s", text->len > 0 ? "; " : "", down->text);
     } else if (may_be_down(self, verdict)) {
         g_string_append_printf(text, "%sMAY BE DOWN: its host has no heartbeat in Nova",
                                text->len > 0 ? "; " : "");
@@ -416,16 +528,16 @@ static void
 plan_failure(Forecast *self, GPtrArray *hosts)
 {
     g_autoptr(GArray) all = msk_survey_plan(self->survey);
-    g_autoptr(GHashTable) shown = g_hash_table_new(NULL, NULL);
 
     for (unsigned i = 0; i < hosts->len; i++) {
-        g_hash_table_add(shown, g_ptr_array_index(hosts, i));
+        g_hash_table_add(self->sources, g_ptr_array_index(hosts, i));
     }
     self->verdicts = g_array_new(FALSE, FALSE, sizeof(MskVerdict));
     for (unsigned i = 0; i < all->len; i++) {
-        const MskVerdict *verdict = &g_array_index(all, MskVerdict, i);
+        MskVerdict *verdict = &g_array_index(all, MskVerdict, i);
 
-        if (g_hash_table_contains(shown, verdict->source)) {
+        if (g_hash_table_contains(self->sources, verdict->source)) {
+            msk_verdict_apply_lapse(verdict);
             g_array_append_vals(self->verdicts, verdict, 1);
         }
     }
@@ -453,12 +565,12 @@ add_failure(GString *out, const Forecast *self, const GPtrArray *hosts)
         g_autofree char *name = msk_quoted(name_of(verdict->instance));
         g_autofree char *why = format_why(self, verdict);
 
-        msk_table_add_row(
-            &table, (const char *[]){name, verdict->source->name, wanted_state(self, verdict),
-                                     answers[verdict->fate],
-                                     verdict->target != NULL ? verdict->target->name : "-", why});
+        msk_table_add_row(&table,
+                          (const char *[]){name, verdict->source->name, wanted_state(self, verdict),
+                                           answers[verdict->fate], target_of(verdict), why});
     }
     add_table(out, &table);
+    add_lapses(out, self);
     add_paragraphs(out, self->notes);
 }
 
@@ -471,11 +583,12 @@ msk_status_what_if(MskCommandCall *call, GError **error)
 
     if (!load_hosts(&self, call, MSK_SURVEY_FAILED, error) ||
         (hosts = fail_hosts(self.survey, (const char *const *) call->arguments, error)) == NULL ||
-        !msk_survey_read(self.survey, &self.opened->context, error)) {
+        !read_cloud(&self, error)) {
         return false;
     }
     plan_failure(&self, hosts);
     count_fates(&self, false);
+    choose_lapses(&self, false);
     add_notes(&self);
     if (msk_command_flag(call, "--json")) {
         msk_json_append(out, describe_forecast(&self));
@@ -523,8 +636,9 @@ choose_shown(Forecast *self, MskCommandCall *call, GError **error)
             (segment != NULL && g_strcmp0(verdict.source->segment_uuid, segment->uuid) != 0)) {
             continue;
         }
-        if (!only_unprotected || verdict.fate != MSK_FATE_RECOVERED ||
-            find_outage(self, &verdict).name != NULL || may_be_down(self, &verdict)) {
+        g_hash_table_add(self->sources, (void *) (uintptr_t) verdict.source); /* a key */
+        if (!only_unprotected || protection_of(&verdict) != MSK_FATE_RECOVERED ||
+            find_down(self, &verdict) != NULL || may_be_down(self, &verdict)) {
             g_array_index(self->verdicts, MskVerdict, n++) = verdict;
         }
     }
@@ -542,12 +656,14 @@ describe_instances(const Forecast *self, const GPtrArray *segments)
     for (unsigned i = 0; i < segments->len; i++) {
         const MskSegmentForecast *segment = g_ptr_array_index(segments, i);
 
-        msk_json_push(list,
-                      json_pack("{s:o, s:i, s:i}", "name", msk_json_text(segment->name), "hosts",
-                                segment->hosts->len, "tolerated_failures", segment->n_tolerated));
+        msk_json_push(list, json_pack("{s:o, s:i, s:i, s:b}", "name", msk_json_text(segment->name),
+                                      "hosts", segment->hosts->len, "tolerated_failures",
+                                      segment->n_tolerated, "lapse", segment->has_lapse));
     }
     (void) json_object_set_new(root, "segments", list); /* needs only memory */
-    (void) json_object_set_new(root, "instances_down", json_integer(self->n_down));
+    (void) json_object_set_new(root, "instances_down",
+                               json_integer(msk_down_list_count(self->down)));
+    (void) json_object_set_new(root, "instances_left_down", json_integer(self->n_left));
     (void) json_object_set_new(root, "engines", json_integer(self->engines->n_engines));
     return root;
 }
@@ -555,16 +671,18 @@ describe_instances(const Forecast *self, const GPtrArray *segments)
 static void
 add_instances(GString *out, const Forecast *self, const GPtrArray *segments)
 {
-    g_autofree char *down = msk_down_now_text(
-        (MskDownNow){.n_instances = self->n_down, .n_silent = g_hash_table_size(self->silent)});
+    g_autofree char *down =
+        msk_down_now_text((MskDownNow){.n_instances = msk_down_list_count(self->down),
+                                       .n_silent = g_hash_table_size(self->silent)});
     g_autofree char *engines = msk_report_engines(self->engines);
+    g_autofree char *left = msk_left_down_text(self->n_left);
     g_auto(MskTable) table = {.n_columns = 6};
 
     g_string_append_printf(out, "%s ", down);
     add_counts(out, self,
-               engines != NULL ? "protected once an engine runs"
-                               : "protected against a host failure",
+               self->n_crash_unseen > 0 ? "protected" : "protected against a host failure",
                "unprotected");
+    msk_append_wrapped(out, "", WIDTH, left != NULL ? left : "");
     if (engines != NULL) {
         msk_append_wrapped(out, "", WIDTH, engines);
     }
@@ -573,7 +691,8 @@ add_instances(GString *out, const Forecast *self, const GPtrArray *segments)
         g_autofree char *name = msk_quoted(segment->name);
 
         g_string_append_printf(
-            out, "Segment %s tolerates the failure of %u of its %u hosts%s.\n", name,
+            out, "Segment %s %s the failure of %u of its %u hosts%s.\n", name,
+            segment->has_lapse ? "is not fully protected now; it has room for" : "tolerates",
             segment->n_tolerated, segment->hosts->len,
             segment->awaits_room ? ", as instances of a failed host still need one" : "");
     }
@@ -589,6 +708,7 @@ add_instances(GString *out, const Forecast *self, const GPtrArray *segments)
                                            restart_answer(verdict), answers[verdict->fate], why});
     }
     add_table(out, &table);
+    add_lapses(out, self);
     add_paragraphs(out, self->notes);
 }
 
@@ -598,8 +718,8 @@ msk_status_instances(MskCommandCall *call, GError **error)
     g_auto(Forecast) self = {0};
     g_autoptr(GString) out = g_string_new(NULL);
 
-    if (!load_hosts(&self, call, MSK_SURVEY_ALL, error) ||
-        !msk_survey_read(self.survey, &self.opened->context, error)) {
+    if (!load_hosts(&self, call, MSK_SURVEY_ALL, error) || !read_cloud(&self, error) ||
+        !msk_history_count_left(self.opened->context.store, &self.n_left, error)) {
         return false;
     }
     self.verdicts = msk_forecast_each_host(&self.survey->cloud);
@@ -607,10 +727,11 @@ msk_status_instances(MskCommandCall *call, GError **error)
     g_autoptr(GPtrArray) segments = msk_forecast_segments(&self.survey->cloud, self.verdicts);
 
     count_fates(&self, true);
-    add_notes(&self);
     if (!choose_shown(&self, call, error)) {
         return false;
     }
+    choose_lapses(&self, true);
+    add_notes(&self);
     if (msk_command_flag(call, "--json")) {
         msk_json_append(out, describe_instances(&self, segments));
     } else {

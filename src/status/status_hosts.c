@@ -9,10 +9,13 @@
 #include "engine/core/host_backend.h"
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"
+#include "engine/plan/lapses.h"
 #include "program/find.h"
 #include "program/operator_context.h"
 #include "checks/checks.h"
 #include "checks/host_advice.h"
+#include "status/history.h"
+#include "status/open_findings.h"
 #include "status/output.h"
 #include "status/status_commands.h"
 #include "store/records/host_states.h"
@@ -27,10 +30,16 @@ typedef struct {
     GPtrArray *hosts;     /* MskHostRecord, the troubled ones first */
     GPtrArray *instances; /* for the first of them: a GPtrArray of its MskInstance, or NULL */
     GHashTable *down;     /* a host's uuid to a GPtrArray of its MskInstanceRecord */
+    GPtrArray *findings;  /* MskFinding: all; the next two point into it */
+    GHashTable *of_host;  /* a host's name to a GPtrArray of those that name it */
+    GPtrArray *general;   /* the others, if they concern the chosen hosts */
+    MskFindingsBasis basis;
     MskInstanceNames *names;
     MskSurvey *survey; /* of Nova's services; without hosts if they are not known */
     unsigned counts[MSK_N_HOST_STATES];
     bool show_all;
+    bool is_chosen;  /* the command line names hosts or a segment */
+    unsigned n_left; /* see msk_history_count_left() */
     unsigned n_shown;
     unsigned n_engines;
     char *failure; /* (nullable) why instances are not known */
@@ -43,6 +52,10 @@ clear_picture(Picture *self)
     g_clear_pointer(&self->hosts, g_ptr_array_unref);
     g_clear_pointer(&self->instances, g_ptr_array_unref);
     g_clear_pointer(&self->down, g_hash_table_unref);
+    g_clear_pointer(&self->of_host, g_hash_table_unref);
+    g_clear_pointer(&self->general, g_ptr_array_unref);
+    g_clear_pointer(&self->findings, g_ptr_array_unref);
+    msk_findings_basis_clear(&self->basis);
     msk_instance_names_free(self->names);
     g_clear_pointer(&self->survey, msk_survey_free);
     g_free(self->failure);
@@ -62,8 +75,31 @@ static bool
 needs_mention(const Picture *self, const MskHostRecord *status)
 {
     return !msk_host_is_alive(status) || msk_host_lacks_storage(status) ||
-           status->storage.blocked_at.us != 0 ||
+           status->storage.blocked_at.us != 0 || status->evidence.refuted_at.us != 0 ||
            g_hash_table_contains(self->down, status->host->uuid) || lacks_heartbeat(self, status);
+}
+
+static const GPtrArray *
+findings_of(const Picture *self, const MskHostRecord *status)
+{
+    return g_hash_table_lookup(self->of_host, status->host->name);
+}
+
+static const char *
+segment_of(const MskHostRecord *status)
+{
+    return status->host->segment != NULL ? status->host->segment->name : "";
+}
+
+/* Among hosts in the same state. */
+static int
+interest_in(const Picture *self, const MskHostRecord *status)
+{
+    const GPtrArray *findings = findings_of(self, status);
+
+    return needs_mention(self, status) ? MSK_FINDING_CRITICAL + 1
+           : findings->len > 0         ? (int) ((const MskFinding *) findings->pdata[0])->level
+                                       : 0;
 }
 
 static int
@@ -79,7 +115,7 @@ compare_hosts(const void *a, const void *b, void *self)
     MskHostState left_state = msk_host_record_shown_state(left);
     MskHostState right_state = msk_host_record_shown_state(right);
     int order = left_state != right_state ? urgency[right_state] - urgency[left_state]
-                                          : needs_mention(self, right) - needs_mention(self, left);
+                                          : interest_in(self, right) - interest_in(self, left);
 
     return order != 0 ? order : strverscmp(left->host->name, right->host->name);
 }
@@ -180,6 +216,46 @@ choose_hosts(GPtrArray *hosts, MskCommandCall *call, GError **error)
 }
 
 static bool
+concerns_chosen_host(const Picture *self, const MskFinding *finding)
+{
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
+
+        if (msk_finding_concerns(finding, status->host->name, segment_of(status))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+read_findings(Picture *self, MskStore *store, GError **error)
+{
+    self->general = g_ptr_array_new();
+    self->of_host =
+        g_hash_table_new_full(g_str_hash, g_str_equal, NULL, (GDestroyNotify) g_ptr_array_unref);
+    if (msk_store_findings(store, &self->findings, error) != MSK_STORE_DONE ||
+        !msk_findings_basis_read(&self->basis, store, error)) {
+        return false;
+    }
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
+
+        g_hash_table_replace(self->of_host, status->host->name, g_ptr_array_new());
+    }
+    for (unsigned i = 0; i < self->findings->len; i++) {
+        MskFinding *finding = g_ptr_array_index(self->findings, i);
+        GPtrArray *of_host =
+            finding->host != NULL ? g_hash_table_lookup(self->of_host, finding->host) : NULL;
+
+        if (of_host != NULL || !self->is_chosen || concerns_chosen_host(self, finding)) {
+            g_ptr_array_add(of_host != NULL ? of_host : self->general, finding);
+        }
+    }
+    return true;
+}
+
+static bool
 read_picture(Picture *self, MskCommandCall *call, MskStore *store, GError **error)
 {
     g_autoptr(GPtrArray) engines = NULL;
@@ -189,11 +265,14 @@ read_picture(Picture *self, MskCommandCall *call, MskStore *store, GError **erro
     if (msk_store_host_overview(store, &self->overview, error) != MSK_STORE_DONE ||
         msk_store_host_records(store, NULL, &self->hosts, error) != MSK_STORE_DONE ||
         msk_store_engine_list(store, &engines, error) != MSK_STORE_DONE ||
-        !read_down(self, store, error) || !choose_hosts(self->hosts, call, error)) {
+        !read_down(self, store, error) || !choose_hosts(self->hosts, call, error) ||
+        !read_findings(self, store, error) ||
+        (!self->is_chosen && !msk_history_count_left(store, &self->n_left, error))) {
         return false;
     }
     g_autoptr(MskOperatorContext) opened = read_heartbeats(self, call->config, store);
     unsigned n_healthy = 0;
+    unsigned n_with_findings = 0; /* of those */
 
     g_ptr_array_sort_with_data(self->hosts, compare_hosts, self);
     for (unsigned i = 0; i < self->hosts->len; i++) {
@@ -202,12 +281,18 @@ read_picture(Picture *self, MskCommandCall *call, MskStore *store, GError **erro
         MskHostState state = msk_host_record_shown_state(status);
 
         self->counts[state]++;
-        n_healthy += state == MSK_HOST_IN_SERVICE && !needs_mention(self, status) ? 1 : 0;
+        if (state == MSK_HOST_IN_SERVICE && !needs_mention(self, status)) {
+            n_healthy++;
+            n_with_findings += findings_of(self, status)->len > 0 ? 1 : 0;
+        }
     }
     for (unsigned i = 0; i < engines->len; i++) {
         self->n_engines += ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0 ? 1 : 0;
     }
-    self->n_shown = self->hosts->len - (n_healthy > MAX_LISTED && !self->show_all ? n_healthy : 0);
+    self->n_shown = self->hosts->len;
+    if (n_healthy > MAX_LISTED && !self->show_all) {
+        self->n_shown -= n_healthy - MIN(n_with_findings, MAX_LISTED);
+    }
     if (opened != NULL) {
         read_instances(self, opened);
     }
@@ -218,12 +303,6 @@ static const GPtrArray *
 instances_of(const Picture *self, unsigned i)
 {
     return i < self->instances->len ? g_ptr_array_index(self->instances, i) : NULL;
-}
-
-static const char *
-segment_of(const MskHostRecord *status)
-{
-    return status->host->segment != NULL ? status->host->segment->name : "";
 }
 
 /* @instances: (nullable) Returns: (nullable) */
@@ -240,48 +319,32 @@ name_in(const GPtrArray *instances, const char *uuid)
     return NULL;
 }
 
-/* @instances: (nullable) NULL if they are not known. */
-static bool
-may_have_running(const GPtrArray *instances)
-{
-    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
-        if (((const MskInstance *) instances->pdata[i])->should_run) {
-            return true;
-        }
-    }
-    return instances == NULL;
-}
-
-/* The instances of a missing host have no records until its evacuation has left them behind, and
- * those that hang for lack of their storage have none at all. */
 static MskDownNow
 count_down(const Picture *self)
 {
-    MskDownNow count = {0};
-    g_autoptr(GHashTable) uuids = g_hash_table_new(g_str_hash, g_str_equal);
+    g_autoptr(MskDownList) down = msk_down_list_new();
+    unsigned n_silent = 0;
 
     for (unsigned i = 0; i < self->hosts->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
         const GPtrArray *records = g_hash_table_lookup(self->down, status->host->uuid);
-        bool is_missing = !msk_host_is_alive(status);
-        bool is_affected = is_missing || msk_host_lacks_storage(status);
-        const GPtrArray *stranded = is_affected ? instances_of(self, i) : NULL;
+        g_autoptr(GPtrArray) running = msk_instances_to_run(instances_of(self, i));
 
-        for (unsigned j = 0; records != NULL && j < records->len; j++) {
-            g_hash_table_add(uuids, ((MskInstanceRecord *) g_ptr_array_index(records, j))->uuid);
+        if (records != NULL) {
+            msk_down_list_add_records(down, records);
         }
-        for (unsigned j = 0; stranded != NULL && j < stranded->len; j++) {
-            const MskInstance *instance = g_ptr_array_index(stranded, j);
-
-            if (instance->should_run && (is_missing || msk_host_stalls(status, instance->uuid))) {
-                g_hash_table_add(uuids, (char *) (uintptr_t) instance->uuid); /* only read from */
-            }
-        }
-        count.n_silent += lacks_heartbeat(self, status) && may_have_running(instances_of(self, i));
-        count.n_unlisted += stranded == NULL && is_affected && status->state != MSK_HOST_DOWN;
+        msk_down_list_add_host(down, status, running);
+        n_silent += lacks_heartbeat(self, status) && (running == NULL || running->len > 0);
     }
-    count.n_instances = g_hash_table_size(uuids);
-    return count;
+    return (MskDownNow){.n_instances = msk_down_list_count(down),
+                        .n_unlisted = down->n_unlisted,
+                        .n_silent = n_silent};
+}
+
+static bool
+is_verified(const Picture *self, const MskHostRecord *status)
+{
+    return g_hash_table_contains(self->basis.verified, status->host->uuid);
 }
 
 /* ---- for scripts ------------------------------------------------------------------------- */
@@ -335,7 +398,7 @@ describe_host(const Picture *self, const MskHostRecord *status, const GPtrArray 
     }
     return json_pack(
         "{s:o, s:s, s:o, s:b, s:s, s:o, s:o, s:s?, s:o, s:s?, s:o, s:o, s:s?, s:o, s:o, s:o, s:o, "
-        "s:b}",
+        "s:b, s:b, s:b, s:b, s:o}",
         "name", msk_json_text(status->host->name), "uuid", status->host->uuid, "segment",
         msk_json_text(segment_of(status)), "reserved", status->host->reserved, "state",
         msk_host_state_name(msk_host_record_shown_state(status)), "since",
@@ -346,7 +409,10 @@ describe_host(const Picture *self, const MskHostRecord *status, const GPtrArray 
         advice.advice, "command", msk_json_text(advice.command), "down",
         describe_down(down, instances), "missing_since",
         msk_json_time(msk_to_wall(missing_since, status->ahead_us).wall_us), "storage",
-        describe_storage(status), "no_heartbeat", lacks_heartbeat(self, status));
+        describe_storage(status), "no_heartbeat", lacks_heartbeat(self, status), "unreported",
+        status->evidence.is_unreported, "may_run_twice", status->evidence.refuted_at.us != 0,
+        "verified", is_verified(self, status), "findings",
+        msk_open_findings_json(findings_of(self, status)));
 }
 
 static char *
@@ -367,9 +433,12 @@ format_json(const Picture *self)
     MskDownNow down = count_down(self);
     GString *out = g_string_new(NULL);
 
-    msk_json_append(out, json_pack("{s:i, s:i, s:i, s:o, s:o}", "engines", self->n_engines,
-                                   "instances_down", down.n_instances, "hosts_not_counted",
-                                   down.n_unlisted, "pauses", pauses, "hosts", hosts));
+    msk_json_append(out, json_pack("{s:i, s:i, s:i, s:i, s:o, s:o, s:b, s:o}", "engines",
+                                   self->n_engines, "instances_down", down.n_instances,
+                                   "hosts_not_counted", down.n_unlisted, "instances_left_down",
+                                   self->n_left, "pauses", pauses, "findings",
+                                   msk_open_findings_json(self->general), "findings_current",
+                                   self->basis.are_current, "hosts", hosts));
     return g_string_free(out, FALSE);
 }
 
@@ -458,12 +527,30 @@ add_down(GString *out, const Picture *self, const GPtrArray *rows, const GPtrArr
     }
 }
 
+/* @last_remedy: (inout) (nullable) many hosts can have the same finding. */
+static void
+add_findings(GString *out, const GPtrArray *findings, const char **last_remedy)
+{
+    for (unsigned i = 0; i < findings->len; i++) {
+        const MskFinding *finding = g_ptr_array_index(findings, i);
+        g_autofree char *title = msk_open_finding_title(finding, false);
+        g_autofree char *cause = msk_open_finding_cause(finding);
+        g_autofree char *text = g_strconcat(title, ": ", cause, NULL);
+        bool is_repeated = finding->remedy != NULL && g_strcmp0(finding->remedy, *last_remedy) == 0;
+
+        add_detail(out, "finding", text);
+        add_detail(out, "remedy", is_repeated ? "the same as above" : finding->remedy);
+        *last_remedy = finding->remedy != NULL ? finding->remedy : *last_remedy;
+    }
+}
+
 static void
 add_hosts(GString *out, const Picture *self)
 {
     long name_width = strlen("HOST");
     long segment_width = strlen("SEGMENT");
     g_autofree char *last_wait = NULL;
+    const char *last_remedy = NULL;
 
     for (unsigned i = 0; i < self->n_shown; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
@@ -504,7 +591,17 @@ add_hosts(GString *out, const Picture *self)
         add_detail(out, "storage", storage);
         add_details(out, self, status, &last_wait);
         add_down(out, self, g_hash_table_lookup(self->down, status->host->uuid), instances);
+        add_findings(out, findings_of(self, status), &last_remedy);
     }
+}
+
+/* @text: (nullable) (transfer full) */
+static void
+add_sentence(GString *out, char *text)
+{
+    g_autofree char *owned = text;
+
+    msk_append_wrapped(out, "", WIDTH, owned != NULL ? owned : "");
 }
 
 static void
@@ -525,6 +622,19 @@ add_summary(GString *out, const Picture *self)
     }
     g_string_append(out,
                     self->hosts->len > 0 ? ".\n" : ". Add one with 'masakari-manage host add'.\n");
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
+
+        if (status->evidence.refuted_at.us != 0) {
+            g_autofree char *name = msk_quoted(status->host->name);
+
+            g_string_append_printf(
+                out,
+                "DANGER: instances may run twice, as host %s has lived through its evacuation.\n",
+                name);
+        }
+    }
+    add_sentence(out, msk_left_down_text(self->n_left));
     if (self->n_engines == 0) {
         g_string_append(out, MSK_NO_ENGINE_TEXT "\n");
     }
@@ -541,6 +651,35 @@ add_summary(GString *out, const Picture *self)
     }
 }
 
+static void
+add_footer(GString *out, const Picture *self)
+{
+    unsigned n_unverified = 0;
+    unsigned n_hidden = 0; /* hosts with findings */
+
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
+
+        n_unverified += is_verified(self, status) ? 0 : 1;
+        n_hidden += i >= self->n_shown && findings_of(self, status)->len > 0 ? 1 : 0;
+    }
+    bool lacks_checks = self->n_engines > 0 && !self->basis.are_current;
+
+    if (self->n_shown < self->hosts->len || n_unverified > 0 || lacks_checks) {
+        g_string_append_c(out, '\n');
+    }
+    if (self->n_shown < self->hosts->len) {
+        g_string_append_printf(out, "%u hosts in service are not listed; --all lists them.",
+                               self->hosts->len - self->n_shown);
+        if (n_hidden > 0) {
+            g_string_append_printf(out, " %u of them have findings too.", n_hidden);
+        }
+        g_string_append_c(out, '\n');
+    }
+    add_sentence(out, msk_not_verified_text(n_unverified));
+    add_sentence(out, g_strdup(lacks_checks ? MSK_NO_CHECKS_TEXT : NULL));
+}
+
 static char *
 format_screen(const Picture *self)
 {
@@ -555,10 +694,11 @@ format_screen(const Picture *self)
     if (self->n_shown > 0) {
         add_hosts(out, self);
     }
-    if (self->n_shown < self->hosts->len) {
-        g_string_append_printf(out, "\n%u hosts in service are not listed; --all lists them.\n",
-                               self->hosts->len - self->n_shown);
+    if (self->general->len > 0) {
+        g_string_append(out, "\nOther findings:\n");
+        msk_open_findings_append(out, self->general);
     }
+    add_footer(out, self);
     if (self->failure != NULL) {
         g_autofree char *line = msk_printable(self->failure);
 
@@ -572,7 +712,8 @@ msk_status_hosts(MskCommandCall *call, GError **error)
 {
     MskStore *store = msk_command_store(call, error);
     g_auto(Picture)
-        picture = {.show_all = msk_command_flag(call, "--all") || call->arguments[0] != NULL};
+        picture = {.show_all = msk_command_flag(call, "--all") || call->arguments[0] != NULL,
+                   .is_chosen = msk_command_flag(call, "--segment") || call->arguments[0] != NULL};
 
     msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
     if (store == NULL || !read_picture(&picture, call, store, error)) {

@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "status/open_findings.h"
 #include "status/report.h"
 #include "status/status_commands.h"
 #include "store/records/event_rows.h"
@@ -42,6 +43,7 @@ typedef struct {
     MskHistory *history;
     GHashTable *repeats;
     GHashTable *listings; /* a host's name to its last Listing */
+    GHashTable *findings; /* the identity of each that was printed as open, to its title */
     char *warning;        /* (nullable) the one that was printed last */
     int64_t event_id;     /* of the last event that was printed */
     bool has_begun;
@@ -162,6 +164,37 @@ print_events(Watch *self, GError **error)
     return true;
 }
 
+static void
+print_findings(Watch *self)
+{
+    const GPtrArray *findings = self->history->findings;
+    g_autoptr(GHashTable) before = self->findings;
+    GHashTableIter iter;
+    void *title = NULL;
+
+    self->findings = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    for (unsigned i = 0; i < findings->len; i++) {
+        const MskFinding *finding = g_ptr_array_index(findings, i);
+        char *identity = msk_finding_identity(finding);
+        char *name = msk_open_finding_title(finding, true);
+
+        if (!g_hash_table_remove(before, identity) &&
+            !g_hash_table_contains(self->findings, identity)) {
+            g_autofree char *cause = msk_open_finding_cause(finding);
+            g_autofree char *text = g_strdup_printf("Finding is open: %s: %s", name, cause);
+
+            print_remark(self, "finding_opened", text);
+        }
+        g_hash_table_replace(self->findings, identity, name);
+    }
+    g_hash_table_iter_init(&iter, before);
+    while (g_hash_table_iter_next(&iter, NULL, &title)) {
+        g_autofree char *text = g_strconcat("Finding has closed: ", title, NULL);
+
+        print_remark(self, "finding_closed", text);
+    }
+}
+
 /* Silence must not pass for calm, so a missing database or engine is said, once. */
 static void
 print_news(Watch *self)
@@ -171,6 +204,9 @@ print_news(Watch *self)
               msk_history_read_engines(self->history, self->store, &error);
     char *warning = ok ? msk_report_engines(self->history) : g_strdup(error->message);
 
+    if (ok) {
+        print_findings(self);
+    }
     if (warning != NULL && g_strcmp0(warning, self->warning) != 0) {
         print_remark(self, "warning", warning);
     }
@@ -285,11 +321,15 @@ draw_history(Screen *self, const MskHistory *history)
     MskHistoryTotals totals = msk_history_totals(history);
     g_autofree char *down = msk_report_down_now(&totals);
     g_autofree char *engines = msk_report_engines(history);
+    g_autofree char *findings = msk_open_findings_summary(history->findings);
 
     msk_instance_names_learn(self->watch->names, history->events);
     draw(self, totals.n_down + totals.n_unlisted > 0 ? RED : PLAIN, "%s", down);
     if (engines != NULL) {
         draw(self, RED, "%s", engines);
+    }
+    if (findings != NULL) {
+        draw(self, YELLOW, "%s", findings);
     }
     if (history->entries->len == 0) {
         draw(self, PLAIN, "No failure is on record for the last hour.");
@@ -387,6 +427,7 @@ msk_status_watch(MskCommandCall *call, GError **error)
                   .history = history,
                   .repeats = repeats,
                   .listings = listings,
+                  .findings = g_hash_table_new(g_str_hash, g_str_equal),
                   .as_json = as_json,
                   .on_terminal = !as_json && isatty(STDOUT_FILENO) == 1,
                   .has_colours = g_getenv("NO_COLOR") == NULL};
@@ -396,6 +437,7 @@ msk_status_watch(MskCommandCall *call, GError **error)
     msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
     bool ok = store != NULL && watch(&self, signals, interval_s, error);
 
+    g_hash_table_unref(self.findings);
     g_free(self.warning);
     close(signals);
     return ok;

@@ -18,6 +18,7 @@ from kit.product.recovery_site import OVER, Site
 from kit.services import Rest, free_port
 
 BACK = ("recovered", None)
+PLANNED = ("instances", "--ignore-lapses")  # before an engine runs
 VTPM = {"hw:tpm_version": "2.0"}
 # A second attempt would only blur what the first has done.
 ONE_ATTEMPT = {"process_unfinished_notifications_interval": 3600}
@@ -148,7 +149,7 @@ def test_a_recovery_goes_on_without_placement_and_groups():
         uuid = nova.boot("cmp1", "web")
         for label in "resource_providers", "server-groups":
             nova.fault(label, "status", times=1000)
-        done = run_status(site.services, "what-if", "cmp1")
+        done = run_status(site.services, "what-if", "--ignore-lapses", "cmp1")
         assert done.returncode == 1
         for words in "1 uncertain", "not know the server groups", "not know the room":
             assert words in done.stdout
@@ -241,7 +242,7 @@ def test_only_an_error_that_no_evacuation_has_caused_is_ignored():
         nova.servers[uuids["stranded"]].actions[0]["message"] = "Error"
         expected = {"broken": ("stays", "in_error"), "arrived": ("stays", "in_error"),
                     "stranded": BACK}
-        shown = json.loads(run_status(site.services, "instances", "--json").stdout)["instances"]
+        shown = json.loads(run_status(site.services, *PLANNED, "--json").stdout)["instances"]
         assert fates({row["name"]: row for row in shown}) == expected
         assert fates(what_if(site.services, "cmp1")[1]) == expected
         fail(site, "cmp1")
@@ -263,11 +264,12 @@ def test_instances_and_the_gauges_agree():
         for host in hosts:
             nova.boot(host, f"web-{host}", ram=2000)
         nova.boot("cmp1", "win", extra_specs=VTPM, vm_state="stopped")
-        shown = json.loads(run_status(site.services, "instances", "--json").stdout)
-        assert shown["segments"] == [{"name": "rack", "hosts": 5, "tolerated_failures": 2}]
+        shown = json.loads(run_status(site.services, *PLANNED, "--json").stdout)
+        assert shown["segments"] == [
+            {"name": "rack", "hosts": 5, "tolerated_failures": 2, "lapse": False}]
         assert [(row["name"], row["wanted"], row["outcome"]) for row in shown["instances"]][:2] == [
             ("web-cmp1", "running", "recovered"), ("win", "stopped", "stays")]
-        screen = run_status(site.services, "instances", "--unprotected").stdout
+        screen = run_status(site.services, *PLANNED, "--unprotected").stdout
         assert "5 of 6 instances protected" in screen and "vTPM" in screen and "web" not in screen
 
         site.services.options["metrics"] = {"engine_port": port}

@@ -90,10 +90,11 @@ def test_instances_says_which_vtpm_only_the_owner_can_start(nova):
             nova.boot("cmp1", security, extra_specs={"hw:tpm_version": "2.0",
                                                      "hw:tpm_secret_security": security})
         nova.boot("cmp1", "default", extra_specs={"hw:tpm_version": "2.0"})
-        listed = json.loads(run_status(site.services, "instances", "--json").stdout)["instances"]
+        planned = site.services, "instances", "--ignore-lapses"
+        listed = json.loads(run_status(*planned, "--json").stdout)["instances"]
         assert {entry["name"] for entry in listed if entry["restarted_after_hang"]} == {
             "host", "deployment"}
-        assert run_status(site.services, "instances").stdout.count("only its owner can") == 2
+        assert run_status(*planned).stdout.count("only its owner can") == 2
 
 
 def test_doctor_names_a_host_that_was_left_forced_down(nova):

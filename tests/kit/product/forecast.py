@@ -20,8 +20,9 @@ def run_status(services: Services, *arguments: str) -> subprocess.CompletedProce
 
 
 def what_if(services: Services, *hosts: str) -> tuple[int, Verdicts]:
-    """The exit status, and the forecast for each instance of these hosts."""
-    done = run_status(services, "what-if", "--json", *hosts)
+    """The exit status, and the forecast for each instance of these hosts, as the planner has
+    it: no engine has to run yet."""
+    done = run_status(services, "what-if", "--json", "--ignore-lapses", *hosts)
     assert done.returncode in (0, 1), done.stderr
     return done.returncode, {one["name"]: one for one in json.loads(done.stdout)["instances"]}
 
