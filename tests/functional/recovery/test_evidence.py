@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The engine compares what devices, monitors and operators say, and finds dead hosts by itself.
+
+The simulator has the rules and their times (scenarios/hosts/silence.txt); these are the real
+programs, agents and commands."""
+import contextlib
+import json
+import subprocess
+import threading
+
+import pytest
+
+from functional.recovery.test_fencing import check_fenced, check_untouched, living_host
+from kit.host import BUILD, program, wait_until
+from kit.pacemaker.fencing import Machine
+from kit.product.recovery_site import HOST_GONE
+
+POWERED_OFF = {**HOST_GONE, "fenced": True, "fenced_how": "powered_off", "fenced_by": "a test bed"}
+
+
+def run(site, name, *args):
+    return subprocess.run([program(name, BUILD), "--config-file", site.services.config_file(),
+                           *args], capture_output=True, text=True, timeout=120, check=False)
+
+
+def checking_engine(site):
+    site.services.options["fencing"]["check_interval"] = 1
+    site.services.options["checks"] = {"interval": 1}
+    site.segment_of("auto", "cmp1", "cmp2", "cmp3")
+    return site.engine()
+
+
+def wait_finding(site, name, host):
+    def look():
+        found = json.loads(run(site, "masakari-status", "findings", "--json").stdout)["findings"]
+        return next((one for one in found if (one["name"], one["host"]) == (name, host)), None)
+
+    return wait_until(look, 120, f"the finding {name} of {host}", 0.5)
+
+
+@contextlib.contextmanager
+def checking_in(site, *hosts):
+    """Monitors that check in every second; discard a host from the set to end its monitor."""
+    running, ended = set(hosts), threading.Event()
+
+    def check_in():
+        for host in tuple(running):
+            site.rest.post("/check-ins", {"check_in": {
+                "kind": "instancemonitor", "hostname": host, "machine": host, "boot": "first",
+                "counter": 1, "interval": 15}})
+
+    def repeat():
+        while not ended.wait(1):
+            check_in()
+
+    check_in()
+    thread = threading.Thread(target=repeat)
+    thread.start()
+    try:
+        yield running
+    finally:
+        ended.set()
+        thread.join()
+
+
+def test_a_dead_host_is_recovered_although_no_monitor_reports_it():
+    with living_host() as (site, nova), checking_in(site, "cmp1", "cmp2") as monitors:
+        site.devices(cmp1=site.agents.device(nova.machine))
+        checking_engine(site)
+        wait_until(lambda: site.agents.verbs().count("status") > 2, 60, "the device's checks")
+        asked = nova.calls["services"]
+        wait_until(lambda: nova.calls["services"] > asked + 3, 60, "the engine to see heartbeats")
+        monitors.discard("cmp1")
+        nova.kill_host("cmp1")
+        nova.machine.popen.kill()
+        wait_until(lambda: nova.evacuations(nova.guest) == ["done"], 180, "the evacuation", 0.5)
+        assert "off" not in site.agents.verbs()
+
+
+def test_a_copied_section_powers_no_neighbour_off():
+    with living_host() as (site, nova), Machine() as neighbour:
+        site.devices(cmp1=site.agents.device(neighbour), cmp2=site.agents.device(neighbour))
+        checking_engine(site)
+        site.tells(site.report(), "gate 'fencing'", "is also that of host cmp2")
+        assert "is also that of host cmp1" in wait_finding(site, "device_shared", "cmp2")["text"]
+        assert neighbour.runs() and site.agents.runs() == []
+        check_untouched(nova)
+
+
+def test_a_device_that_says_off_for_a_living_host_proves_nothing():
+    with living_host() as (site, nova):
+        with Machine() as spare:
+            site.devices(cmp1=site.agents.device(spare))
+        checking_engine(site)
+        wait_finding(site, "device_disagrees", "cmp1")
+        site.tells(site.report(), "gate 'fencing'", "is off while the host runs")
+        check_untouched(nova)
+
+
+def test_a_false_proof_is_compared_with_the_device():
+    with living_host() as (site, nova):
+        # It has to answer within 2 s, also on a busy machine.
+        agent = site.agents.dir / "fence_quick"
+        agent.write_text(f"""#!/bin/sh
+case $(cat) in
+*action=off*) kill -9 {nova.machine.popen.pid}; touch "$0.off"; sleep 1 ;;
+*) [ ! -e "$0.off" ] || exit 2 ;;
+esac
+""")
+        agent.chmod(0o755)
+        site.devices(cmp1={"agent": "fence_quick"})
+        site.segment_of("auto", "cmp1", "cmp2")
+        site.engine()
+        uuid = site.post("COMPUTE_HOST", "cmp1", POWERED_OFF)
+        assert site.end(uuid)["status"] == "finished"
+        site.tells(uuid, "fence_quick says that its power is on")
+        check_fenced(nova)
+
+
+@pytest.mark.full
+def test_a_host_that_has_lived_through_its_evacuation_is_critical():
+    with living_host() as (site, nova), checking_in(site, "cmp2") as monitors:
+        checking_engine(site)
+        with checking_in(site, "cmp1"):
+            pass
+        assert site.end(site.post("COMPUTE_HOST", "cmp1", POWERED_OFF))["status"] == "finished"
+        monitors.add("cmp1")
+        finding = wait_finding(site, "may_run_twice", "cmp1")
+        assert finding["level"] == "critical"
+        assert nova.guest in finding["text"] or "guest" in finding["text"]
+
+
+def test_a_host_that_checks_in_cannot_be_confirmed_off():
+    with living_host() as (site, nova), checking_in(site, "cmp1"):
+        site.segment_of("auto", "cmp1", "cmp2")
+        nova.kill_host("cmp1", ago_s=90)  # only its nova-compute
+        wait_until(lambda: "cmp1" in run(site, "masakari-status", "monitors").stdout, 60, "cmp1")
+        done = run(site, "masakari-manage", "host", "confirm-off", "cmp1", "--yes")
+        assert done.returncode != 0 and "still checks in" in done.stderr, done
+
+
+def test_an_option_that_the_agent_ignores_fails_the_check_of_the_configuration():
+    with living_host() as (site, _):
+        device = {"agent": "fence_dummy", "status-file": site.services.dir / "power"}
+        site.devices(cmp1=device)
+        assert run(site, "masakari-engine", "--check").returncode == 0
+        site.devices(cmp1={**device, "levle": 2})
+        done = run(site, "masakari-engine", "--check")
+        assert done.returncode != 0 and "has the option 'levle'" in done.stderr, done
