@@ -11,16 +11,17 @@ import threading
 import pytest
 
 from functional.recovery.test_fencing import check_fenced, check_untouched, living_host
-from kit.host import BUILD, program, wait_until
+from kit.host import wait_until
 from kit.pacemaker.fencing import Machine
 from kit.product.recovery_site import HOST_GONE
+from kit.services import program
 
 POWERED_OFF = {**HOST_GONE, "fenced": True, "fenced_how": "powered_off", "fenced_by": "a test bed"}
 
 
 def run(site, name, *args):
-    return subprocess.run([program(name, BUILD), "--config-file", site.services.config_file(),
-                           *args], capture_output=True, text=True, timeout=120, check=False)
+    return subprocess.run([program(name), "--config-file", site.services.config_file(), *args],
+                          capture_output=True, text=True, timeout=120, check=False)
 
 
 def checking_engine(site):
@@ -131,11 +132,11 @@ def test_a_host_that_has_lived_through_its_evacuation_is_critical():
 
 
 def test_a_host_that_checks_in_cannot_be_confirmed_off():
-    with living_host() as (site, nova), checking_in(site, "cmp1"):
+    with living_host() as (site, nova):
         site.segment_of("auto", "cmp1", "cmp2")
         nova.kill_host("cmp1", ago_s=90)  # only its nova-compute
-        wait_until(lambda: "cmp1" in run(site, "masakari-status", "monitors").stdout, 60, "cmp1")
-        done = run(site, "masakari-manage", "host", "confirm-off", "cmp1", "--yes")
+        with checking_in(site, "cmp1"):
+            done = run(site, "masakari-manage", "host", "confirm-off", "cmp1", "--yes")
         assert done.returncode != 0 and "still checks in" in done.stderr, done
 
 

@@ -27,7 +27,7 @@ def test_a_wrong_password_is_found_without_switching_anything():
         (site.agents.dir / "fence_kdump").symlink_to("/usr/sbin/fence_kdump")
         site.devices(cmp1=site.agents.device(nova.machine),
                      cmp2={"agent": "fence_kdump", "nodename": "127.0.0.1"},
-                     cmp3=site.agents.device(nova.machine))
+                     cmp3={"agent": "fence_kit", "plug": "another"})
         engine, port = checking_engine(site)
         engine.wait_log("WARNING", "section [cmp3] matches no host")
         wait_metric(port, 'masakari_fence_devices{result="ok"} 2')

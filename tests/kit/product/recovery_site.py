@@ -32,14 +32,15 @@ class Reports:
         self.rest = rest
 
     def segment_of(self, method, *hosts, reserved=(), attributes="none", name=None):
-        """A segment with hosts; returns its uuid. `attributes`: control_attributes."""
+        """A segment with hosts; returns its uuid. `attributes`: the control_attributes of the
+        first host, as no two hosts may have the same fence device."""
         uuid = self.rest.post("/segments", {"segment": {
             "name": name or f"segment-{method}", "recovery_method": method,
             "service_type": "COMPUTE"}})["segment"]["uuid"]
         for host in (*hosts, *reserved):
             self.rest.post(f"/segments/{uuid}/hosts", {"host": {
-                "name": host, "type": "KVM", "control_attributes": attributes,
-                "reserved": host in reserved}})
+                "name": host, "type": "KVM", "reserved": host in reserved,
+                "control_attributes": attributes if hosts[:1] == (host,) else "none"}})
         return uuid
 
     def post(self, kind, host, payload, age_s=0):
