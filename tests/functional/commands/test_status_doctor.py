@@ -12,6 +12,7 @@ from fakes.nova import ModelNova
 from kit.kvm.kvm_hosts import KvmHosts
 from kit.pacemaker.fencing import Agents, Machine, write_devices
 from kit.product.doctor import doctor, one, run_doctor
+from kit.product.findings import watch
 from kit.product.recovery_site import Site
 from kit.services import Services, program
 
@@ -24,10 +25,10 @@ WATCHDOG = {"watchdog_s": 14, "remotes": (),
 @contextlib.contextmanager
 def site_of(nova, *hosts, fenced=(), **devices):
     """A site with an engine that may start, Keystone, and fence devices."""
-    with Machine() as machine, Site(nova) as site:
+    with contextlib.ExitStack() as machines, Site(nova) as site:
         options = site.services.options
         agents = Agents(site.services.dir / "agents")
-        devices |= {name: agents.device(machine) for name in fenced}
+        devices |= {name: agents.device(machines.enter_context(Machine())) for name in fenced}
         options["fencing"] = {"agents_dir": agents.dir, "devices_file": write_devices(
             site.services.dir / "fencing.conf", devices)}
         site.segment = site.segment_of("auto", *hosts, name="rack 1")
@@ -48,14 +49,15 @@ def test_a_deployment_that_is_ready():
     with ModelNova(hosts=("cmp1", "cmp2")) as nova, \
             site_of(nova, "cmp1", "cmp2", fenced=("cmp1", "cmp2")) as site:
         nova.boot("cmp1", ram=1024)
+        watch(site.services, "cmp1", "cmp2")
         site.engine()
         with_keystone(site, nova)
         status, lines = doctor(site.services)
         assert status == 0 and all(line.startswith(("OK ", "SKIPPED ")) for line in lines), lines
         for subject in ("database", "engine", "broker", "Keystone", "Nova", "quorum", "names",
-                        "protection", "disks", "room", "fencing"):
+                        "protection", "disks", "room", "fencing", "API"):
             one(lines, "OK", subject)
-        assert set(site.agents.verbs()) == {"status"}, "a host was turned off"
+        assert set(site.agents.verbs()) == {"status", "metadata"}, "a host was turned off"
         assert nova.orders == []
 
         nova.servers[next(iter(nova.servers))].has_image = True
@@ -162,7 +164,7 @@ def test_a_fence_device_under_a_short_name():
     hosts = ("cmp1.a", "cmp2.a", "cmp2.b")
     with ModelNova(hosts=hosts) as nova, site_of(nova, *hosts, fenced=("CMP1", "cmp2")) as site:
         _, lines = doctor(site.services)
-        assert site.agents.verbs() == ["status"]
+        assert site.agents.verbs() == ["status", "metadata"]
     for host in hosts[1:]:
         one(lines, "PROBLEM", "fencing", f"section [cmp2] may or may not mean host {host}")
 
@@ -346,6 +348,7 @@ def test_hosts_without_openstack():
         site.services.options["DEFAULT"]["host"] = "h1"
         site.engine()
         site.guest("h1", "guest")
+        watch(site.services, "h1", "h2", "h3")
         status, lines = doctor(site.services)
         assert status == 1, lines  # the engine and the database count as those of h1
         for subject in ("libvirt", "protection", "room", "fencing"):
@@ -355,6 +358,8 @@ def test_hosts_without_openstack():
         site.services.options["libvirt"]["host_uris"] = re.sub(
             r"(h3:[^,]*socket=)[^,]*", rf"\1{site.dir}/none", uris)
         del site.services.options["fencing"]["devices_file"]
+        for host in ("h1", "h2", "h3"):
+            site.services.manage("monitor", "forget", host)
         status, lines = doctor(site.services)
         one(doctor(site.services, failing="crm_mon")[1], "WARNING", "fencing", "not checked")
     assert status == 2
