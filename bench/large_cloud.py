@@ -11,7 +11,7 @@ import dataclasses
 import pathlib
 import sqlite3
 import time
-from typing import Any, Callable, Iterator
+from typing import Any, Callable, Iterator, Sequence
 
 from fakes.nova import Host, ModelNova, Server
 from kit.host import KitError, wait_until
@@ -70,8 +70,10 @@ class TimedNova(ModelNova):
 class LargeCloud(contextlib.ExitStack):
     """Ready, with its API running and no engine, when the `with` block begins."""
 
-    def __init__(self, size: Size, database: str, build: pathlib.Path) -> None:
+    def __init__(self, size: Size, database: str, build: pathlib.Path,
+                 server_options: Sequence[str] = ()) -> None:
         super().__init__()
+        self._server_options = server_options
         self.size, self.database, self.build = size, database, build
         self.server: MariaDb | None = None
         self.nova = self.enter_context(TimedNova(size))
@@ -113,7 +115,8 @@ class LargeCloud(contextlib.ExitStack):
         options["instance_failure"] = {"process_all_instances": "true"}
         if self.database == "MariaDB":
             server = self.server = self.enter_context(MariaDb(options=[
-                "--innodb-buffer-pool-size=2G", "--innodb-log-file-size=1G"]))
+                "--innodb-buffer-pool-size=2G", "--innodb-log-file-size=1G",
+                *self._server_options]))
             server.create("masakari")
             options["database"]["connection"] = server.url("masakari")
         self.services.db_sync(build=self.build)

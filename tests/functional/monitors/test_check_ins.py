@@ -190,7 +190,7 @@ def test_an_old_api_gets_storage_reports_until_it_is_upgraded(it):
 
 def test_a_failed_check_in_is_repeated_and_names_the_end_of_a_certificate(it):
     it.name = "masakari-introspectiveinstancemonitor"
-    it.options["api"]["cafile"] = pki.Authority(it.dir / "pki").ca
+    it.options["api"]["cafile"] = pki.Authority(it.dir / "pki").ca_file
     it.start_api()
     (it.dir / "check-in-mode").write_text("503", "ascii")
     it.start_monitor()
