@@ -40,7 +40,8 @@ for program in "$@"; do
         [ $status = 0 ] || echo "$said" | tail -n 1 | grep -q 'db sync' || refuse "$said"
         ;;
     *)
-        # libvirt, the cluster and the API may come up later. What a monitor refuses ends with status 78.
+        # libvirt, the cluster and the API may come up later, and the host may join its segment later. What a monitor refuses ends
+        # with status 78.
         [ $status != 78 ] || refuse "$said"
         refuse_if_said '^Notifications cannot be delivered now: \[api\] '
         [ "$with_logins" = False ] || refuse_if_said 'Keystone at .* refused a token .*\(40[01]\)'
@@ -54,6 +55,9 @@ if $is_control && [ "$with_logins" = True ]; then
     for pause in 0 5 10; do
         sleep $pause
         run masakari-status doctor --timeout 120
+        # Neither says anything about this file: what the engines of other hosts have found, which may still have an old
+        # password, and compute hosts that are down.
+        said=$(echo "$said" | grep -v -E '^PROBLEM [A-Za-z]+: (on [^ ]+, |Nova shows nova-compute as down)')
         echo "$said" | grep -E "$problems" | grep -q -v -E '\(40[01]\)' || break
     done
     refuse_if_said "$problems"

@@ -267,7 +267,12 @@
     - masakari-config
     - masakari-verify
   vars:
-    _masakari_lacks: "{{ _masakari_findings.stdout_lines | default([]) | select('match', 'PROBLEM (configuration|database|broker|Keystone|Nova):') | list }}"
+    # Without the lines that files/check_config.sh leaves out too.
+    _masakari_lacks: >-
+      {{
+        _masakari_findings.stdout_lines | default([]) | select('match', 'PROBLEM (configuration|database|broker|Keystone|Nova):')
+          | reject('match', 'PROBLEM [A-Za-z]+: (on [^ ]+, |Nova shows nova-compute as down)') | list
+      }}
   block:
     # A single login can fail: see "Get a token as the service user" in masakari_verify.yml.
     - name: Run masakari-status doctor

@@ -68,3 +68,23 @@
   loop: "{{ _masakari_leftovers.files | default([]) }}"
   loop_control:
     label: "{{ item.path | basename }}"
+
+# Otherwise they would count as dead. The command fails for one that has never checked in, or that an earlier run has named.
+- name: Tell Masakari not to expect the monitors that were stopped
+  ansible.builtin.command:
+    argv: >-
+      {{
+        [masakari_bin ~ '/masakari-manage'] + masakari_config_options | split + ['monitor', 'forget', masakari_monitor_hostname, '--monitor', item]
+      }}
+  become: true
+  become_user: "{{ masakari_system_user_name }}"
+  delegate_to: "{{ _masakari_first_play_host | default(groups['masakari_api'] | default([inventory_hostname], true) | first, true) }}"
+  ignore_unreachable: true
+  register: _masakari_forgotten
+  changed_when: _masakari_forgotten.rc | default(1) == 0
+  failed_when: false
+  loop: >-
+    {{
+      _masakari_leftovers.files | default([]) | map(attribute='path') | map('basename') | map('regex_replace', '^masakari-|[.]service$', '')
+        | select('in', _masakari_all_monitors) | list
+    }}
