@@ -94,6 +94,13 @@ class Deployment:
                                 user=self.doctor_user)
         return (done.stdout + done.stderr).splitlines()
 
+    def monitors(self, process: Process) -> list[tuple[str, str, str]]:
+        """Host, kind and state of those that have checked in, as seen in a container of the API."""
+        done = self.podman.exec(process.name, "masakari-status", "monitors", "--json",
+                                user=self.doctor_user)
+        return [(one["host"], one["monitor"], one["state"])
+                for one in json.loads(done.stdout)["monitors"]]
+
     def directory(self, name: str, mode: int) -> pathlib.Path:
         """A directory of the host that containers mount."""
         path = self.host.dir / "mounts" / name

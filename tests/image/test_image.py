@@ -46,8 +46,17 @@ def test_a_killed_instance_comes_back(tool, host, store):
                120, "the recovery", interval=0.2)
     assert host.qemu_pid("vm") not in (None, killed)
 
+    checked_in = [(host.name, "instancemonitor", "ok")]
+    wait_until(lambda: deployment.monitors(api) == checked_in, 120, "the check-in", interval=0.5)
     for process in services:
         assert "state_path" not in deployment.log(process)
+    assert monitor.stop() == 0
+    wait_until(lambda: deployment.monitors(api) == [(host.name, "instancemonitor", "stopped")],
+               120, "the last check-in", interval=0.5)
+    monitor = deployment.start("masakari-instancemonitor")
+    wait_until(lambda: deployment.monitors(api) == checked_in, 120,
+               "a new container to take the place of the old one", interval=0.5)
+    for process in (monitor, api, engine):
         assert process.stop() == 0
 
 

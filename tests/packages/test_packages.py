@@ -85,6 +85,16 @@ def test_an_instance_that_dies_is_started_again(debs):
         wait_until(runs_again, 300, "the guest to run again", interval=1)
         wait_until(lambda: statuses(machine) == ["finished"], 120, "its notification to end",
                    interval=1)
+        # The monitor has started before its host was in a segment.
+        wanted = [(machine.run("hostname").strip(), "instancemonitor", "ok", release_version())]
+        wait_until(lambda: monitors(machine) == wanted, 120, "the monitor's check-in", interval=1)
+
+
+def monitors(machine):
+    """Those that have checked in."""
+    _, said = machine.try_run("runuser -u masakari -- masakari-status monitors --json 2>/dev/null")
+    return [(one["host"], one["monitor"], one["state"], one["version"])
+            for one in json.loads(said)["monitors"]]
 
 
 def statuses(machine):

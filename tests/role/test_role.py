@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from kit.host import wait_until
 from role.osa_cloud import CASE_LIMIT
 
 pytestmark = [pytest.mark.xdist_group("role"), CASE_LIMIT]
@@ -77,6 +78,23 @@ def test_a_monitor_of_the_python_role_keeps_running_and_is_not_added_elsewhere(d
     assert host.run(["readlink", f"/proc/{active(host, name)[name]}/exe"]).stdout.startswith(
         "/openstack/venvs/masakari-c-")
     assert active(deployed.site["compute1"], name) == {}
+
+
+def test_all_four_monitors_check_in(deployed):
+    """From within their sandboxes, and each under the name of its host in the segment."""
+    program = deployed.control.run(
+        ["readlink", f"/proc/{active(deployed.control, *CONTROL)['masakari-engine']}/exe"]).stdout
+    status = program.strip().replace("/masakari-engine", "/masakari-status")
+    wanted = {(host, name.removeprefix("masakari-"))
+              for host in deployed.compute for name in MONITORS}
+    wanted.add(("compute2", "introspectiveinstancemonitor"))
+
+    def running():
+        shown = json.loads(deployed.control.run([status, "monitors", "--json"], check=False).stdout)
+        return {(one["host"], one["monitor"]) for one in shown["monitors"]
+                if one["state"] not in ("stopped", "shut_down", "silent", "duplicated")}
+
+    wait_until(lambda: running() >= wanted, 180, f"the check-ins of {sorted(wanted)}", interval=2)
 
 
 def test_the_api_answers_as_it_must(deployed):
