@@ -2,6 +2,7 @@
 #include "status/open_findings.h"
 
 #include "base/wrap.h"
+#include "status/finding_output.h"
 #include "status/output.h"
 #include "store/records/monitors.h"
 
@@ -96,15 +97,12 @@ msk_open_findings_json(const GPtrArray *findings)
 
     for (unsigned i = 0; findings != NULL && i < findings->len; i++) {
         const MskFinding *one = g_ptr_array_index(findings, i);
+        json_t *object =
+            json_pack("{s:s, s:o, s:o}", "level", msk_finding_level_name(one->level), "text",
+                      msk_json_text(one->text), "remedy", msk_json_text(one->remedy));
 
-        msk_json_push(
-            all, json_pack("{s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "name",
-                           msk_json_text(one->name), "level", msk_finding_level_name(one->level),
-                           "lapse", msk_lapse_name(one->lapse), "host", msk_json_text(one->host),
-                           "segment", msk_json_text(one->segment), "object",
-                           msk_json_text(one->object), "text", msk_json_text(one->text), "remedy",
-                           msk_json_text(one->remedy), "since", msk_json_time(one->since.wall_us),
-                           "acknowledged", one->acknowledged_by != NULL));
+        msk_finding_add_json(object, one);
+        msk_json_push(all, object);
     }
     return all;
 }

@@ -142,6 +142,14 @@ msk_survey_load_lapses(MskSurvey *self, const MskRecoveryContext *context, GErro
                          ? GPOINTER_TO_UINT(g_hash_table_lookup(holds, host->segment_uuid))
                          : MSK_REASON_NONE;
     }
+    /* The finding of a pause outlasts it until the next check. */
+    for (unsigned i = 0; i < findings->len; i++) {
+        MskFinding *finding = g_ptr_array_index(findings, i);
+
+        if (g_str_equal(finding->name, "recovery_paused")) {
+            finding->lapse = MSK_LAPSE_NONE;
+        }
+    }
     msk_survey_apply_findings(self, findings);
     g_ptr_array_set_size(self->findings, 0);
     g_ptr_array_extend_and_steal(self->findings, g_steal_pointer(&findings));

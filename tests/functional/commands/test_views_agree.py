@@ -6,6 +6,7 @@ import json
 import sqlite3
 import subprocess
 
+import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 from fakes.nova import ModelNova
@@ -91,6 +92,9 @@ def test_a_hold_counts_at_once():
         assert (web["outcome"], web["reason"], web["target"]) == ("stays", "held", None)
         assert web["restarted_after_crash"]  # a pause holds only the recovery of hosts
         wait_for_gauge(site, "masakari_instances_unprotected", {"held": 3})
+        open_finding(site, "recovery_paused", "held", None)
+        done(site.services, "recovery resume")
+        assert "3 of 3 instances protected" in screen(site, "instances")
 
 
 def test_a_finding_is_in_every_view_until_it_closes():
@@ -144,7 +148,8 @@ def count_down(site):
     return {view: shown(site, view)["instances_down"] for view in ("hosts", "instances", "report")}
 
 
-def test_instances_of_a_host_that_waits_are_counted_alike():
+@contextlib.contextmanager
+def paused_failure():
     with rack() as site:
         site.nova.boot("cmp1", "off", vm_state="stopped")
         done(site.services, "recovery pause")
@@ -153,21 +158,38 @@ def test_instances_of_a_host_that_waits_are_counted_alike():
         site.nova.kill_host("cmp1", ago_s=90)
         site.report("cmp1")
         wait_for_gauge(site, "masakari_instances_down", {"host_missing": 2})
+        yield site
+
+
+def test_instances_of_a_host_that_waits_are_counted_alike():
+    with paused_failure() as site:
         assert gauge(site, "masakari_host_instances_down") == {"cmp1/rack/host_missing": 2}
         wait_for_gauge(site, "masakari_host_condition",
                        {"cmp1/rack/held/paused": 1, "cmp3/rack/maintenance/": 1})
         assert gauge(site, "masakari_host_state") == {"cmp1/rack/suspect": 1}
         assert set(count_down(site).values()) == {2}
 
-        done(site.services, "host confirm-off cmp1 --yes")
+        site.engines[0].stop()
+        change = "UPDATE masakari_c_host_states SET {} WHERE absence <> 'none'"
+        sql(site, change.format("state = 'fencing', is_unreported = 1, proof_kind = NULL,"
+                                " waits_for = 'fencing', wait_reason = 'it has power'"))
+        host, = shown(site, "hosts", "cmp1")["hosts"]
+        assert host["reason"] == "proof that it is off, or a sign of life: it has power"
+        assert "Warning: confirm only a host that is powered off" in host["advice"]
+        assert host["command"] == "masakari-manage host confirm-off cmp1"
+
+        sql(site, change.format("state = 'down', refuted_at = 1"))
+        assert "DANGER: instances may run twice, as host cmp1" in screen(site, "hosts")
+        assert "1 failure, 1 needs you" in screen(site, "report", "--format", "text")
+
+
+@pytest.mark.full
+def test_the_count_follows_an_evacuation():
+    with paused_failure() as site:
         done(site.services, "recovery resume")
         wait_for_gauge(site, "masakari_host_state", {"cmp1/rack/down": 1})
         wait_for_gauge(site, "masakari_host_instances_down", {})
         assert set(count_down(site).values()) == {0}
-
-        sql(site, "UPDATE masakari_c_host_states SET refuted_at = 1 WHERE state = 'down'")
-        assert "DANGER: instances may run twice, as host cmp1" in screen(site, "hosts")
-        assert "1 failure, 1 needs you" in screen(site, "report", "--format", "text")
 
 
 def test_an_unmarked_crash_is_mentioned_by_all():
