@@ -225,9 +225,11 @@ def test_a_host_with_only_excluded_instances_needs_no_segment():
         site.services.options["host_failure"]["exclude_projects"] = "octavia"
         nova.boot("cmp1", "web")
         nova.boot("cmp3", "amphora", project="octavia", has_image=True)
-        _, lines = doctor(site.services)
+        site.services.options["checks"] = {"interval": 0, "older_monitors": "true"}
+        site.engine()
+        _, lines = doctor(site.services, fenced="cmp1,cmp2", remotes=["cmp2"])
     one(lines, "OK", "protection", "excluded by its project", "amphora on cmp3")
-    one(lines, "OK", "protection", "all 1 other instances")
+    one(lines, "SKIPPED", "protection", "all 1 other instances")  # as no monitor checks in
     assert not any("amphora" in line and not line.startswith("OK") for line in lines), lines
 
 
