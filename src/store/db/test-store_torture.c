@@ -11,6 +11,7 @@
 #include "store/records/pauses.h"
 #include "store/records/progress_rows.h"
 #include "store/records/reserved_hosts.h"
+#include "store/records/storage_reports.h"
 #include "store/tables/host_rows.h"
 #include "store/tables/notification_rows.h"
 #include "store/tables/page.h"
@@ -713,6 +714,52 @@ end_device_check(World *self, GError **error)
     return msk_store_device_check_end(self->store, &self->device_check, error);
 }
 
+static MskStoreResult
+read_clock_offset(World *self, GError **error)
+{
+    int64_t ahead_us = 0;
+
+    return msk_store_clock_offset(self->store, &ahead_us, error);
+}
+
+static MskStoreResult
+list_crash_loops(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) list = NULL;
+
+    return msk_store_crash_loops(self->store, &list, error);
+}
+
+static MskStoreResult
+judge_check_in(World *self, GError **error)
+{
+    g_autoptr(MskCheckIn) check_in =
+        msk_check_in_new(MSK_SENDER_INSTANCE_MONITOR, "h1", "machine", "boot");
+    g_auto(MskCheckInAnswer) answer = {0};
+
+    return msk_store_check_in_judge(self->store, check_in, NULL, &answer, error);
+}
+
+static MskStoreResult
+write_stamps(World *self, GError **ret_error)
+{
+    g_autoptr(MskCheckIn) check_in =
+        msk_check_in_new(MSK_SENDER_PROCESS_MONITOR, "h1", "machine", "boot");
+    g_autoptr(MskStampBatch) batch = msk_stamp_batch_new();
+
+    ASSERT_DONE(msk_store_check_in(self->fixture.store, check_in, batch, NULL, error));
+    return msk_store_stamps_write(self->store, batch, ret_error);
+}
+
+static MskStoreResult
+repeat_storage_report(World *self, GError **error)
+{
+    g_autoptr(MskStorageReport) report = msk_storage_report_new();
+    g_autoptr(MskStampBatch) batch = msk_stamp_batch_new();
+
+    return msk_store_storage_report_repeat(self->store, "h1", report, batch, error);
+}
+
 static const struct {
     const char *name;
     MskStoreResult (*call)(World *self, GError **error);
@@ -779,6 +826,11 @@ static const struct {
     {"device_check_begin", begin_device_check},
     {"device_check_end", end_device_check},
     {"device_check_forget", forget_device_check},
+    {"clock_offset", read_clock_offset},
+    {"crash_loops", list_crash_loops},
+    {"check_in_judge", judge_check_in},
+    {"stamps_write", write_stamps},
+    {"storage_report_repeat", repeat_storage_report},
 };
 
 /* ---- the test ------------------------------------------------------------------------------ */
