@@ -3,7 +3,7 @@
 
 /*
  * agent_options: compares the options of a device with the metadata of its agent. An agent ignores
- * an option that it does not know, so "levle = 2" would leave the device on level 1.
+ * an option that it does not know, so "lvl = 2" would leave the device on level 1.
  *
  * Threads: one at a time. The functions block, as each agent is run once.
  * Source: fence-agents, doc/FenceAgentAPI.md.

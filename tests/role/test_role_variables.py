@@ -68,7 +68,7 @@ def test_without_a_cluster_the_engine_gets_the_devices(tmp_path):
     """Also that of a host which is down, if the inventory has its name."""
     play = Play(tmp_path, cmp2={**DOWN, "masakari_monitor_hostname": "nova2"},
                 masakari_cluster_max_members=1, masakari_metrics_enabled=True,
-                masakari_alerts_program="mail",
+                masakari_alerts_program="mail", masakari_history_retention=90,
                 masakari_alerts_settings={"to": ["a@example.org", "b@example.org"], "port": 587})
     bmc = {"agent": '"fence_idrac"', "ip": '"10.0.0.1"', "lanplus": '"true"'}
     assert play.result("infra1", "fencing.conf") == {"cmp1.example.org": bmc, "nova2": bmc}

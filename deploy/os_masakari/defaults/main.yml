@@ -213,8 +213,8 @@ masakari_db_max_overflow: "{{ openstack_db_max_overflow | default('50') }}"
 masakari_db_pool_timeout: "{{ openstack_db_pool_timeout | default('30') }}"
 # The age at which a connection is replaced, in seconds.
 masakari_db_connection_recycle_time: "{{ openstack_db_connection_recycle_time | default('600') }}"
-# The days after which the engines delete finished notifications with their events and moves. 0 keeps them for ever.
-masakari_history_retention: 90
+# The days after which the engines delete finished notifications with their events and moves, such as 90. 0 keeps them for ever.
+masakari_history_retention: 0
 
 ## Keystone
 

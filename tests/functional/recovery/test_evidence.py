@@ -145,6 +145,6 @@ def test_an_option_that_the_agent_ignores_fails_the_check_of_the_configuration()
         device = {"agent": "fence_dummy", "status-file": site.services.dir / "power"}
         site.devices(cmp1=device)
         assert run(site, "masakari-engine", "--check").returncode == 0
-        site.devices(cmp1={**device, "levle": 2})
+        site.devices(cmp1={**device, "lvl": 2})
         done = run(site, "masakari-engine", "--check")
-        assert done.returncode != 0 and "has the option 'levle'" in done.stderr, done
+        assert done.returncode != 0 and "has the option 'lvl'" in done.stderr, done

@@ -6,7 +6,6 @@ features:
   - "``masakari_alerts_program`` sends alerts by mail, to a webhook, or through a program of your own."
   - "``masakari_metrics_enabled`` makes all services serve metrics for Prometheus."
   - The role queries each fence device, and names those that do not answer.
-upgrade:
-  - The engines now delete finished notifications after 90 days. To keep them, set ``masakari_history_retention`` to 0 before you upgrade.
+  - "With ``masakari_history_retention``, the engines delete finished notifications after that many days."
 fixes:
   - The role installs ``ipmitool`` and the SNMP tools where a fence agent needs them. On Debian 12, ``fence_ipmilan`` failed without it.
