@@ -30,6 +30,7 @@ def test_install(machine):
         assert machine.run(f"masakari-{name} --version").stdout.strip().endswith(release_version())
     for sample in ("masakari/masakari.conf", "masakarimonitors/masakarimonitors.conf"):
         assert (machine.root / f"etc/{sample}.sample").exists()
+    assert (machine.root / "usr/local/share/masakari-c/alerts/mail").stat().st_mode & 0o111
 
     staged = machine.run("make install DESTDIR=staged PREFIX=/opt/m SYSCONFDIR=/etc/opt")
     assert staged.returncode == 0

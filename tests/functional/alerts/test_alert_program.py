@@ -4,14 +4,17 @@ src/store/records/test-messages.c covers the queue in detail."""
 import contextlib
 import json
 import pathlib
+import re
 import sqlite3
+import subprocess
 
 import pytest
 
 from fakes.nova import ModelNova
 from functional.commands.test_manage_inventory import done
-from kit.host import wait_until, whole_lines
+from kit.host import ROOT, wait_until, whole_lines
 from kit.product.recovery_site import OVER, Site
+from kit.services import program
 
 # It notes its input, and then does what the file "mode" says.
 PROGRAM = """#!/bin/sh
@@ -220,3 +223,50 @@ def test_a_wrong_path_is_logged_and_loses_nothing(pager):
     engine.wait_log("it cannot be run: Permission denied")
     pager.path.chmod(0o755)
     assert running(pager.all()) == [guest]
+
+
+def test_a_finding_is_told_when_it_opens_and_closes_unless_it_is_acknowledged(pager):
+    services = pager.site.services
+    services.options["checks"].update(interval=1, older_monitors="true")
+    engines = pager.engines(2)
+
+    def told(count):
+        """Other findings may open beside it."""
+        def look():
+            found = [one for one in pager.read() if one["name"] == "recovery_paused"]
+            return len(found) >= count and found
+
+        return wait_until(look, 120, f"{count} messages about the pause")
+
+    done(services, "recovery pause --segment rack1")
+    opened, = told(1)
+    assert (opened["event"], opened["level"], opened["segment"], opened["count"]) == (
+        "finding_opened", "warning", "rack1", 1)
+    assert opened["summary"].startswith("recovery_paused: ")
+    assert "recovery resume" in opened["findings"][0]["remedy"]
+    done(services, "recovery resume")
+    assert told(2)[1]["event"] == "finding_closed"
+
+    done(services, "finding acknowledge recovery_paused --for 1h --reason planned")
+    done(services, "recovery pause")
+    wait_until(lambda: "recovery_paused" in open_findings(services), 120, "the finding", 0.5)
+    pager.all()
+    assert len(told(2)) == 2
+    done(services, "finding unacknowledge recovery_paused")
+    assert [one["event"] for one in told(3)][2:] == ["finding_opened"]
+
+    # The manual's line for cron.
+    line = re.search(r"(?m)^ +\*/10 .* masakari (masakari-status) (.*) \| /etc/masakari/alert$",
+                     (ROOT / "docs/operate/alerts.md").read_text())
+    argv = ["sh", "-c", f"{program(line[1])} --config-file {services.config_file()} {line[2]}"]
+    assert subprocess.run(argv, capture_output=True, check=True, timeout=120).stdout == b""
+    assert [engine.stop() for engine in engines] == [0, 0]
+    said = subprocess.run(argv, capture_output=True, check=True, timeout=120).stdout
+    assert json.loads(said)["level"] == "critical"
+
+
+def open_findings(services):
+    argv = [program("masakari-status"), "--config-file", services.config_file(), "findings",
+            "--json"]
+    shown = json.loads(subprocess.run(argv, capture_output=True, check=True, timeout=120).stdout)
+    return [finding["name"] for finding in shown["findings"]]
