@@ -86,6 +86,18 @@ on_output(const char *bytes, size_t length, bool errors, void *data)
     }
 }
 
+/* Debian's agents begin each run with a warning of Python's and a line of their source, which would
+ * hide the cause of a failure. Returns: (transfer full) */
+static char *
+drop_python_warnings(const GString *output)
+{
+    g_autoptr(GRegex) warning = g_regex_new("^\\S+:\\d+: \\w+Warning: .*\\n(  .*\\n)?",
+                                            G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
+    g_autofree char *valid = g_utf8_make_valid(output->str, (ssize_t) output->len);
+
+    return g_regex_replace_literal(warning, valid, -1, 0, "", 0, NULL);
+}
+
 static MskFenceResult
 result_of(const MskFenceAgentRun *run, MskChildEnd end, int status, const char *output)
 {
@@ -128,7 +140,9 @@ msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_output)
                                       "correct [fencing] agents_dir",
                                       path, g_strerror(status));
     } else {
-        *ret_output = msk_fence_plan_mask(run->device, output->str, output->len);
+        g_autofree char *said = drop_python_warnings(output);
+
+        *ret_output = msk_fence_plan_mask(run->device, said, strlen(said));
     }
     return result_of(run, end, status, output->str);
 }

@@ -38,7 +38,7 @@ msk_not_verified_text(unsigned n_hosts)
     return n_hosts == 0
                ? NULL
                : g_strdup_printf("%u host%s not verified: no monitor has checked in from there. "
-                                 "Python monitors and those of 0.4.0 never do.",
+                                 "Python monitors and older ones of masakari-c never do.",
                                  n_hosts, n_hosts == 1 ? " is" : "s are");
 }
 

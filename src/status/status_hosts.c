@@ -583,10 +583,12 @@ add_hosts(GString *out, const Picture *self)
         g_autofree char *storage = msk_host_storage_text(status);
 
         if (lacks_heartbeat(self, status)) {
-            add_detail(out, "heartbeat",
-                       "Nova shows its nova-compute as down, but no failure is on record. Check "
-                       "the host, its nova-compute and the host monitors. If an earlier recovery "
-                       "has left it forced down, run 'masakari-manage host return'.");
+            add_detail(
+                out, "heartbeat",
+                "Nova shows its nova-compute as down, but no failure is on record. Unless it "
+                "is rebooting, check the host, its nova-compute and the host monitors. If an "
+                "earlier recovery "
+                "has left it forced down, run 'masakari-manage host return'.");
         }
         add_detail(out, "storage", storage);
         add_details(out, self, status, &last_wait);

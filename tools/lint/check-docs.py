@@ -16,7 +16,7 @@ FENCE = re.compile(r'^\s*(```|~~~)')
 
 def anchors(text):
     for heading in re.findall(r'^#+ +(.*)$', text, re.MULTILINE):
-        plain = re.sub(r'[`*_]|\[([^\]]*)\]\([^)]*\)', r'\1', heading).strip().lower()
+        plain = re.sub(r'[`*]|\[([^\]]*)\]\([^)]*\)', r'\1', heading).strip().lower()
         yield re.sub(r'[^\w\- ]', '', plain).replace(' ', '-')
 
 

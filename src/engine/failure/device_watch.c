@@ -215,7 +215,7 @@ check_device(const Round *self, const MskHost *host, MskFenceDevice *device)
         return; /* the agent was killed */
     }
     if (failure != NULL && g_strcmp0(failure, device->failure) != 0) {
-        log_error("%s; repair the device or correct its options", failure);
+        log_error("%s; check the device, and its address, user name and password", failure);
     }
     if (mistake != NULL && g_strcmp0(mistake, device->mistake) != 0) {
         log_warning("%s", mistake);
@@ -271,10 +271,10 @@ is_due(const Round *self, const MskHost *host, const MskFenceDevice *device)
         pause_us =
             MIN(pause_us, MSK_CHECK_AGAIN_US << MIN(device->n_failed_checks - 1, MAX_DOUBLINGS));
     }
-    bool may_be_repaired = (device->n_failed_checks > 0 || device->mistake != NULL) &&
-                           edit_age_us >= 0 && edit_age_us < age_us;
+    /* No options are stored, so an edit of the file makes all of its devices due. */
+    bool may_have_changed = edit_age_us >= 0 && edit_age_us < age_us;
 
-    return device->checked_at.us == 0 || age_us >= pause_us || may_be_repaired;
+    return device->checked_at.us == 0 || age_us >= pause_us || may_have_changed;
 }
 
 typedef struct {

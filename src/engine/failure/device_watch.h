@@ -5,9 +5,9 @@
  * device_watch: finds a broken or wrong fence device before its host fails. Nothing is switched.
  *
  * It reads [fencing] devices_file every ten seconds, so that a mistake in it is logged at once and
- * the last valid version is a recent one. It queries a new device at once, a working one every
- * [fencing] check_interval, and any other after growing pauses, so that a wrong password does not
- * lock an account. The engines share that work, and each queries one device at a time.
+ * the last valid version is a recent one. It queries a new or edited device at once, a working one
+ * every [fencing] check_interval, and any other after growing pauses, so that a wrong password does
+ * not lock an account. The engines share that work, and each queries one device at a time.
  *
  * Threads: that of msk_engine_run().
  */

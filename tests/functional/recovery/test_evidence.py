@@ -148,3 +148,19 @@ def test_an_option_that_the_agent_ignores_fails_the_check_of_the_configuration()
         site.devices(cmp1={**device, "lvl": 2})
         done = run(site, "masakari-engine", "--check")
         assert done.returncode != 0 and "has the option 'lvl'" in done.stderr, done
+
+
+def test_an_edit_that_breaks_a_device_is_found_at_once_and_with_its_cause():
+    with living_host() as (site, nova):
+        (site.agents.dir / "fence_ipmilan").symlink_to("/usr/sbin/fence_ipmilan")
+        working = site.agents.device(nova.machine)
+        site.devices(cmp1=working, cmp2={"agent": "fence_ipmilan"})
+        site.services.options["fencing"]["check_interval"] = 3600
+        site.segment_of("auto", "cmp1", "cmp2")
+        engine = site.engine()
+        line, = engine.wait_log("ERROR", "a fence device of host cmp2, fails")
+        assert "fence address" in line and "Warning" not in line
+        wait_until(lambda: "status" in site.agents.verbs(), 60, "the first check")
+        site.agents.order("lock-out")
+        site.devices(cmp1={**working, "password": "outdated"})
+        engine.wait_log("ERROR", "a fence device of host cmp1, fails")
