@@ -270,6 +270,35 @@ check_isolating_devices(MskCheck *self, const MskCib *cib)
     }
 }
 
+/* Host monitors that check in report these themselves. */
+static void
+check_shared_devices(MskCheck *self, const MskCib *cib)
+{
+    const MskFacts *facts = &self->run->facts;
+
+    if (facts->watch != NULL && facts->watch->n_of_kind[MSK_SENDER_HOST_MONITOR] > 0) {
+        return;
+    }
+    for (unsigned i = 0; i < facts->cluster->hosts->len; i++) {
+        const MskClusterHost *host = g_ptr_array_index(facts->cluster->hosts, i);
+        g_autoptr(MskFencePlan) plan = msk_cib_power_plan(cib, host->name);
+
+        for (unsigned k = 0; k < plan->devices->len; k++) {
+            const MskFenceDevice *device = g_ptr_array_index(plan->devices, k);
+
+            if (device->distrust != NULL) {
+                self->facts.has_unverified_hosts = true;
+                msk_found(self->findings,
+                          MSK_AS(MSK_FOUND_DEVICE_SHARED, .host_name = host->name,
+                                 .object = "Pacemaker"),
+                          "correct its address, and its plug or systems_uri in Pacemaker, which "
+                          "still uses it",
+                          "%s", device->distrust);
+            }
+        }
+    }
+}
+
 static void
 check_watchdog_if_used(MskCheck *self, const MskCib *cib)
 {
@@ -342,6 +371,7 @@ msk_check_cluster_fencing(MskCheck *self)
     }
     warn_of_lone_bmcs(self, &lone_bmcs);
     check_isolating_devices(self, cib);
+    check_shared_devices(self, cib);
     check_watchdog_if_used(self, cib);
     check_cold_start(self, cib);
 }
@@ -503,6 +533,7 @@ msk_check_fencing_coverage(MskCheck *self, const GPtrArray *devices)
     warn_of_lone_bmcs(self, &lone_bmcs);
     if (pacemaker.cib != NULL) {
         check_isolating_devices(self, pacemaker.cib);
+        check_shared_devices(self, pacemaker.cib);
         check_watchdog_if_used(self, pacemaker.cib);
         check_cold_start(self, pacemaker.cib);
     }

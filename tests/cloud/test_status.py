@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """masakari-status among real services."""
 from kit.product.doctor import doctor, one
+from kit.product.findings import watch
 from kit.product.recovery_site import cloud_site
 
 
@@ -8,6 +9,7 @@ def test_the_doctor_understands_real_services(cloud):
     with cloud_site(cloud) as site:
         names = list(cloud.nova.services())
         site.segment_of("auto", *names)
+        watch(site.services, *names)
         guest = cloud.nova.boot("looked-after", names[0])
         try:
             site.engine()

@@ -186,6 +186,7 @@ def test_nothing_is_claimed_of_a_cluster_that_is_not_seen():
     ({"fenced": ""}, 1, ("WARNING", "fencing", "stonith-enabled is false")),
     ({"action": "reboot"}, 1, ("WARNING", "fencing", "stonith-action is reboot:")),
     ({"agent": "fence_ipmilan"}, 1, ("WARNING", "fencing", "cmp1, cmp2 is the host's own BMC")),
+    ({"agent": "fence_ipmilan", "ip": "192.0.2.1"}, 2, ("PROBLEM", "fencing", "of host cmp1,")),
     ({"agent": "fence_ipmilan", **WATCHDOG}, 0, ("OK", "watchdog", "/dev/zero", "time-out of 7 s")),
     ({**WATCHDOG, "watchdog_s": 13}, 2, ("PROBLEM", "watchdog", "waits 13 s", "--update 14")),
     ({**WATCHDOG, "watchdog_s": -1}, 1, ("WARNING", "watchdog", "is negative")),

@@ -6,6 +6,7 @@ from kit.kvm import guest
 from kit.kvm.kvm_hosts import KvmHosts
 from kit.kvm.placements import guest_known
 from kit.product.doctor import doctor, one
+from kit.product.findings import watch
 from kit.servers import pki
 from kit.services import program, write_config
 
@@ -102,6 +103,7 @@ def test_the_hosts_together():
 
         services.options["DEFAULT"]["host"] = "control"
         site.engine()
+        watch(services, "h1", "h2")
         status, lines = doctor(services, "--shared-storage")
         one(lines, "OK", "redundancy", "an engine survives")
         assert status == 0, lines
@@ -113,7 +115,7 @@ def test_the_hosts_together():
         site.change_host("h1", on_maintenance=True)
         site.change_segment(enabled=False)
         _, lines = doctor(services)
-        one(lines, "WARNING", "segments", "masakari-manage host maintenance HOST off")
+        one(lines, "WARNING", "segments", "masakari-manage host maintenance h1 off")
         one(lines, "WARNING", "segments", "curl -X PUT")
         assert not [line for line in lines if "openstack" in line]
 

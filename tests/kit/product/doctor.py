@@ -19,7 +19,7 @@ case "$1 {corosync} " in -g*" $2 "*) exec echo "$2 (u8) = 1";; -g*) exit 1;; esa
 <nvpair name="stonith-watchdog-timeout" value="{watchdog_s}"/></crm_config>
 <resources><primitive id="d" class="stonith" type="{agent}">
 <instance_attributes id="a"><nvpair id="p" name="pcmk_host_list" value="{fenced}"/>
-</instance_attributes></primitive></resources></configuration>
+{address}</instance_attributes></primitive></resources></configuration>
 END
 cat <<'END'
 <pacemaker-result api-version="2.25" request="crm_mon"><summary>
@@ -51,7 +51,7 @@ def doctor(services, *arguments, **cluster):
 
 def run_doctor(directory, *arguments, quorate=True, fenced="", action="off", remotes=(),
                failing="", agent="fence_apc", watchdog_s=0, corosync="", sbd=None,
-               startup_fencing="false", unseen=()):
+               startup_fencing="false", unseen=(), ip=None):
     """Returns (exit status, its lines). No Pacemaker of this machine is asked: the cluster has the
     member cmp1, and a fence device for the hosts `fenced`; the tools `failing` get no answer.
     `corosync` has the keys that are 1 there, and `unseen` more members, which have never joined.
@@ -64,6 +64,7 @@ def run_doctor(directory, *arguments, quorate=True, fenced="", action="off", rem
         quorate=str(quorate).lower(), fenced=fenced, fences=str(fenced != "").lower(),
         action=action, failing=failing, agent=agent, watchdog_s=watchdog_s,
         corosync=corosync, startup_fencing=startup_fencing,
+        address=f'<nvpair id="i" name="ip" value="{ip}"/>' if ip else "",
         unseen="".join(f'<node name="{name}" online="false" type="member"/>' for name in unseen),
         remotes="".join(f'<node name="{name}" online="true" type="remote"/>' for name in remotes)))
     pacemaker.chmod(0o755)
