@@ -11,6 +11,7 @@
 #define FREQUENT_TIMEOUT_S 30
 #define RARE_TIMEOUT_S     600
 #define FIRST_RARE_ROUND   6
+#define HOSTS_PER_PERIOD   500
 #define ROUNDS_UNTIL_GONE  6 /* so an engine that restarts keeps its findings */
 #define SHORTEST_RENEW_US  (60 * (int64_t) G_USEC_PER_SEC)
 #define STOP_MS            500
@@ -272,6 +273,19 @@ due_checks(const Lane *self, const Duty *duty)
     return due & duty->applicable;
 }
 
+/* The cost of the rare checks grows with the cloud, so their periods do too. */
+static void
+schedule(Lane *self, MskCheckSet done, unsigned n_hosts)
+{
+    int64_t factor = self->is_frequent ? 1 : 1 + n_hosts / HOSTS_PER_PERIOD;
+
+    for (MskCheckId id = 0; id < MSK_N_CHECKS; id++) {
+        if ((done & MSK_CHECK_BIT(id)) != 0) {
+            self->next_round[id] = self->round + factor * msk_check_type(id)->period;
+        }
+    }
+}
+
 /* The rare checks load Nova, which an evacuation needs more. */
 static bool
 is_recovering(MskStore *store)
@@ -311,12 +325,8 @@ run_round(Lane *self, MskConfig *config, GError **error)
     if (due == 0 || (!self->is_frequent && is_recovering(store))) {
         return true;
     }
-    for (MskCheckId id = 0; id < MSK_N_CHECKS; id++) {
-        if ((due & MSK_CHECK_BIT(id)) != 0) {
-            self->next_round[id] = self->round + msk_check_type(id)->period;
-        }
-    }
     msk_check_run(run, due);
+    schedule(self, due, run->facts.hosts != NULL ? run->facts.hosts->len : 0);
     if (!msk_check_session_sleep(self->session, 0)) {
         return true; /* the stop has cut the checks short */
     }

@@ -288,12 +288,12 @@ check_shared_devices(MskCheck *self, const MskCib *cib)
 
             if (device->distrust != NULL) {
                 self->facts.has_unverified_hosts = true;
-                msk_found(self->findings,
-                          MSK_AS(MSK_FOUND_DEVICE_SHARED, .host_name = host->name,
-                                 .object = "Pacemaker"),
-                          "correct its address, and its plug or systems_uri in Pacemaker, which "
-                          "still uses it",
-                          "%s", device->distrust);
+                msk_found(
+                    self->findings,
+                    MSK_AS(MSK_FOUND_DEVICE_SHARED, .host_name = host->name, .object = "Pacemaker"),
+                    "correct its address, and its plug or systems_uri in Pacemaker, which "
+                    "still uses it",
+                    "%s", device->distrust);
             }
         }
     }
@@ -488,7 +488,7 @@ report_unfenced(MskCheck *self, const MskHost *host)
 {
     const MskSiteKind *site = self->run->site;
 
-    /* A single host has no other that could take its instances. */
+    /* Only doctor mentions a single host, as no other could take its instances. */
     msk_found(self->findings,
               MSK_AS(MSK_FOUND_HOST_NOT_FENCEABLE, .host = host, .level = site->no_fence_device,
                      .lapse = MSK_LAPSE_NO_FENCING,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* doctor: the monitors of this machine or container. A monitor that runs keeps what it has read, so
- * a mistake in its files would stop it only at its next start. */
+/* The checks of the monitors of this machine or container. A monitor that runs keeps what it has
+ * read, so a mistake in its files would stop it only at its next start. */
 
 #include "base/error.h"
 #include "monitor/hosts/health_matrix.h"

@@ -343,12 +343,14 @@ outcome_of_hang(const MskCheckRun *run, const MskCheckType *type)
                   "give it longer with --timeout", "%s within %u s", type->unfinished,
                   run->timeout_s);
     } else if (run->mode == MSK_BY_ENGINE) {
-        msk_found(results, MSK_AS(MSK_FOUND_NO_ANSWER, .object = type->name),
+        msk_found(results,
+                  MSK_AS(MSK_FOUND_NO_ANSWER, .object = type->name, .lapse = type->lapse_if_hung),
                   "check whether the service hangs, and run: masakari-status doctor",
                   "the check '%s' got no answer within %u s", type->name, run->timeout_s);
     } else {
         msk_found(results,
-                  MSK_AS(MSK_FOUND_NO_ANSWER, .object = type->name, .subject = type->subject),
+                  MSK_AS(MSK_FOUND_NO_ANSWER, .object = type->name, .lapse = type->lapse_if_hung,
+                         .subject = type->subject),
                   "check whether the service hangs, or allow more time with --timeout",
                   "no answer within %u s", run->timeout_s);
     }

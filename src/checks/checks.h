@@ -141,7 +141,8 @@ typedef struct {
     bool (*applies)(const MskCheckRun *run); /* (nullable) */
     MskCheckSet needs;                       /* those whose facts it reads; they may have failed */
     unsigned period;                         /* an engine runs it every so many [checks] interval */
-    bool is_local;          /* it is about this machine, so each engine runs it, and not just one */
+    bool is_local; /* it is about this machine, so each engine runs it, and not just one */
+    MskLapse lapse_if_hung;
     const char *unfinished; /* (nullable) of a long one: the warning when its time is over */
 } MskCheckType;
 
