@@ -5,7 +5,7 @@ import os
 import pytest
 
 from kit.host import Host
-from kit.upgrades import released
+from kit.upgrades import release_cases, released
 
 os.environ["MSK_UNSYNCED"] = "1"  # see kit/servers/mariadb.py
 
@@ -37,17 +37,13 @@ def first_release():
     return built(released.FIRST)
 
 
-@pytest.fixture(scope="session", name="latest")
-def latest_release():
-    """The build directory of the latest release."""
-    return built(released.RELEASES[-1])
-
-
-# `make check` builds only the latest release.
-@pytest.fixture(scope="session", name="release", params=[
-    pytest.param(commit, id=commit[:7],
-                 marks=[] if commit == released.RELEASES[-1] else pytest.mark.full)
-    for commit in released.RELEASES])
+@pytest.fixture(scope="session", name="release", params=release_cases.cases(released.RELEASES))
 def each_release(request):
     """The build directory of each release in turn."""
+    return built(request.param)
+
+
+@pytest.fixture(scope="session", name="converted", params=release_cases.cases(released.CONVERTED))
+def each_converted_release(request):
+    """The same for the releases whose engines cannot run beside today's."""
     return built(request.param)

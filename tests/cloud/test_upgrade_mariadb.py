@@ -9,7 +9,8 @@ import pytest
 from fakes.nova import ModelNova
 from kit.servers.mariadb import MariaDb
 from kit.servers.relay import Relay
-from kit.upgrades import upgrade, upgrade_states
+from kit.upgrades import released, rolling, upgrade, upgrade_states
+from kit.upgrades.release_cases import since
 from kit.upgrades.upgrade import MOMENTS, Upgrade
 from kit.upgrades.upgrade_states import KVM_HOSTS, NOVA_HOSTS, ReleasedKvmHosts
 
@@ -32,11 +33,25 @@ def test_a_half_done_recovery_is_finished_once(release, server, kind, label, fau
         upgrade.check_half_done(site, kind, label, fault)
 
 
-@pytest.mark.parametrize("check", [
-    upgrade.check_orderly, *(pytest.param(check, marks=pytest.mark.full) for check in (
-        upgrade.check_old_api, upgrade.check_frozen, upgrade.check_retry))])
+@pytest.mark.full
+@pytest.mark.parametrize("check", [upgrade.check_old_api, upgrade.check_retry])
 def test_an_upgrade(release, server, check):
     with ModelNova() as nova, Upgrade(nova, release, server) as site:
+        check(site)
+
+
+@pytest.mark.parametrize("check", [upgrade.check_orderly, upgrade.check_frozen])
+def test_a_conversion_locks_the_old_engine_out(converted, server, check):
+    with ModelNova() as nova, Upgrade(nova, converted, server) as site:
+        check(site)
+
+
+@pytest.mark.full
+@since(released.FOURTH)
+@pytest.mark.parametrize("check", [rolling.check_rolling, rolling.check_storage_outage,
+                                   rolling.check_silent_host])
+def test_a_rolling_upgrade(release, server, check):
+    with ModelNova(rolling.HOSTS) as nova, Upgrade(nova, release, server) as site:
         check(site)
 
 
@@ -46,14 +61,16 @@ def test_the_database_opens_whole(release, server):
         upgrade.check_whole(site)
 
 
-def test_every_state_and_wait_is_kept(latest, server):
-    with ModelNova(NOVA_HOSTS) as nova, Upgrade(nova, latest, server) as site:
+@since(released.THIRD)
+def test_every_state_and_wait_is_kept(release, server):
+    with ModelNova(NOVA_HOSTS) as nova, Upgrade(nova, release, server) as site:
         upgrade_states.check_every_state(site)
 
 
 @pytest.mark.full
-def test_every_state_and_wait_is_kept_without_openstack(latest, server):
-    with ReleasedKvmHosts(latest, KVM_HOSTS, server) as site:
+@since(released.THIRD)
+def test_every_state_and_wait_is_kept_without_openstack(release, server):
+    with ReleasedKvmHosts(release, KVM_HOSTS, server) as site:
         upgrade_states.check_every_state_on_kvm(site)
 
 

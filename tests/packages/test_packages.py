@@ -13,6 +13,7 @@ from kit.host import BUILD, KitError, ROOT, release_version, short_directory, ta
 from kit.machines.booted import Site
 from kit.machines.debian import Debian, IMAGES
 from kit.machines.packages import Machine, SingleMachine, build, tarball
+from kit.upgrades import released
 from role.crashes import Crashes
 
 # The first case waits until the image is made and the packages are built, which all others use.
@@ -281,14 +282,15 @@ def running_versions(machine):
 
 
 @pytest.mark.full
-def test_two_control_hosts_are_upgraded_while_notifications_arrive(debs, latest, tmp_path):
+def test_two_control_hosts_are_upgraded_while_notifications_arrive(debs, tmp_path):
     """The first one waits, because the engine of the second still holds a lease. The second one
     converts the database, and then the first one starts its new programs by itself."""
     release, packages = debs
     upgrade = f"cd {packages}; apt-get install -y ./*-c-common_* ./*-api_* ./*-engine_*"
     old, new = "0.3.0", release_version()
+    programs = released.build(released.THIRD)
     for name in ("common", "api", "engine"):
-        write_older(*packages.glob(f"masakari-c-{name}_*.deb"), latest, tmp_path)
+        write_older(*packages.glob(f"masakari-c-{name}_*.deb"), programs, tmp_path)
     with Site(debian(release), ["control1", "control2"], [packages, tmp_path]) as site:
         first, second = map(Machine, site.hosts.values())
         first.run(DATABASE_AND_NOVA)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The role upgrades two control hosts from the previous release while notifications arrive. A first
-run is refused after it has installed the new programs."""
+"""The role upgrades two control hosts from 0.3.0, whose engines have to stop together, while
+notifications arrive. A first run is refused after it has installed the new programs."""
 import shutil
 
 import pytest
@@ -18,8 +18,8 @@ BIN = "/openstack/venvs/masakari-c-31.0.0/bin"
 
 
 def go_back(cloud):
-    """Gives the control hosts the programs and an empty database of the previous release."""
-    old = released.build(released.RELEASES[-1])
+    """Gives the control hosts the programs and an empty database of that release."""
+    old = released.build(released.THIRD)
     for host in (cloud.site[name] for name in HOSTS):
         host.run(["systemctl", "stop", *CONTROL])
         for name in [*CONTROL, "masakari-manage"]:

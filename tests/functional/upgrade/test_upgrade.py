@@ -13,6 +13,7 @@ from kit.host import BUILD, wait_until
 from kit.kvm import guest
 from kit.product.monitoring import Monitoring
 from kit.upgrades import released, upgrade, upgrade_states
+from kit.upgrades.release_cases import since
 from kit.upgrades.upgrade import MOMENTS, Upgrade
 from kit.upgrades.upgrade_states import KVM_HOSTS, NOVA_HOSTS, ReleasedKvmHosts
 
@@ -35,11 +36,16 @@ def test_a_half_done_recovery_is_finished_once(release, kind, label, fault):
         upgrade.check_half_done(site, kind, label, fault)
 
 
-@pytest.mark.parametrize("check", [upgrade.check_orderly, upgrade.check_old_api,
-                                   pytest.param(upgrade.check_frozen, marks=pytest.mark.full),
+@pytest.mark.parametrize("check", [upgrade.check_old_api,
                                    pytest.param(upgrade.check_retry, marks=pytest.mark.full)])
 def test_an_upgrade(release, check):
     with ModelNova() as nova, Upgrade(nova, release) as site:
+        check(site)
+
+
+@pytest.mark.parametrize("check", [upgrade.check_orderly, upgrade.check_frozen])
+def test_a_conversion_locks_the_old_engine_out(converted, check):
+    with ModelNova() as nova, Upgrade(nova, converted) as site:
         check(site)
 
 
@@ -49,8 +55,9 @@ def test_the_database_opens_whole(release):
         upgrade.check_whole(site)
 
 
-def test_every_state_and_wait_is_kept(latest):
-    with ModelNova(NOVA_HOSTS) as nova, Upgrade(nova, latest) as site:
+@since(released.THIRD)
+def test_every_state_and_wait_is_kept(release):
+    with ModelNova(NOVA_HOSTS) as nova, Upgrade(nova, release) as site:
         upgrade_states.check_every_state(site)
 
 
@@ -96,15 +103,13 @@ def test_a_half_done_restart_is_finished_once_without_openstack(release, moment)
         assert site.n_starts("fw") == 2
 
 
-def test_every_state_and_wait_is_kept_without_openstack(latest):
-    with ReleasedKvmHosts(latest, KVM_HOSTS) as site:
+@since(released.THIRD)
+def test_every_state_and_wait_is_kept_without_openstack(release):
+    with ReleasedKvmHosts(release, KVM_HOSTS) as site:
         upgrade_states.check_every_state_on_kvm(site)
 
 
-# The first release recovers no libvirt host.
-@pytest.mark.parametrize(
-    "release", [pytest.param(released.SECOND, marks=pytest.mark.full), released.THIRD],
-    indirect=True, ids=lambda commit: commit[:7])
+@since(released.SECOND)  # the first release recovers no libvirt host
 @pytest.mark.parametrize("moment", [pytest.param("before-start", marks=pytest.mark.full),
                                     "after-start"])
 def test_a_half_done_host_recovery_is_finished_once_without_openstack(release, moment):

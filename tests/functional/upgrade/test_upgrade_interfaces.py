@@ -15,6 +15,7 @@ from kit.host import BUILD, wait_until
 from kit.product.monitoring import Monitoring
 from kit.product.recovery_site import Site
 from kit.services import Rest, free_port, program
+from kit.upgrades.released import is_converted
 from kit.upgrades.upgrade import PROCESS, Upgrade, has_all_of
 
 pytestmark = pytest.mark.plain_build
@@ -58,7 +59,7 @@ def test_every_option_goes_on_working(release, project):
 
 def usage(build, name):
     """The flags and the commands that --help of a program shows."""
-    option = "--help-all" if build == BUILD else "--help"
+    option = "--help" if is_converted(build) else "--help-all"  # new in 0.4.0
     text = subprocess.run([program(name, build), option], capture_output=True, text=True,
                           check=True, timeout=60).stdout
     text = text.partition("Options of the configuration")[0]
@@ -80,7 +81,7 @@ def test_every_flag_and_command_is_there(release, name):
     assert len(flags) > 10 and (commands or name != "manage")
     assert flags <= mine and commands <= my_commands
     taken = [f"{flag}x" if flag.endswith("=") else flag
-             for flag in sorted(flags - {"--help"})
+             for flag in sorted(flags - {"--help", "--help-all"})
              if flag.startswith("--") and flag.rstrip("=") not in OF_COMMANDS]
     done = subprocess.run([program(f"masakari-{name}"), *taken, "--version"], capture_output=True,
                           text=True, timeout=60, check=False)

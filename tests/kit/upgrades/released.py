@@ -4,7 +4,8 @@
     old = released.build(released.SECOND)     # built once, then found in build/released
     services.engine(build=old)                # its engine
 
-Tests use the fixtures `old` (the first release), `latest` and `release` (each in turn).
+Tests use the fixtures `old` (the first release), `release` (each in turn), and
+`converted` (each whose records `db sync` converts, so that its engine has to stop first).
 $MSK_RELEASED names another directory for the builds, such as one that work trees share.
 """
 import fcntl
@@ -19,7 +20,9 @@ from kit.host import ROOT, KitError, tail
 FIRST = "705bd90e9face4def17e9faed982215aa9b93347"
 SECOND = "c7f40e398d8a0b3fc8c8145a7e50797e28ad7c69"
 THIRD = "7cfd8cd4d67d8d75b14a11858b8327e855cbf85f"
-RELEASES = (FIRST, SECOND, THIRD)
+FOURTH = "975229a6e6438f2a53a55d13a092f9292a1cccf9"
+RELEASES = (FIRST, SECOND, THIRD, FOURTH)
+CONVERTED = (FIRST, SECOND, THIRD)
 DIRECTORY = pathlib.Path(os.environ.get("MSK_RELEASED", ROOT / "build" / "released")).resolve()
 TARGETS = [*(f"src/cmd/masakari-{name}"
              for name in ("api", "engine", "instancemonitor", "manage", "status")),
@@ -30,6 +33,11 @@ OPTIONS = ["-Ddebug=false", "-Dwerror=false"]
 
 class NoHistory(KitError):
     """The clone lacks a released commit."""
+
+
+def is_converted(made: pathlib.Path) -> bool:
+    """Whether a build directory is that of a release whose records `db sync` converts."""
+    return any(commit[:7] == made.parent.name for commit in CONVERTED)
 
 
 def _run(argv: list[str | pathlib.Path], log: IO[bytes]) -> None:

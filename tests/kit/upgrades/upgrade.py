@@ -177,8 +177,8 @@ def check_half_done(site: Upgrade, kind: str, label: str, fault: str) -> None:
 
 
 def check_orderly(site: Upgrade) -> None:
-    """The steps of the manual, during an evacuation: db sync refuses while the old engine runs,
-    notifications wait meanwhile, and an old engine that is started afterwards does nothing."""
+    """A conversion during an evacuation: db sync refuses while the old engine runs, notifications
+    wait meanwhile, and an old engine that is started afterwards does nothing."""
     nova, services = site.nova, site.services
     site.segment_of("auto", DEAD, "cmp2", "cmp3")
     services.options["DEFAULT"].update(host_failure_recovery_threads=1, graceful_shutdown_timeout=1)
@@ -205,7 +205,7 @@ def check_orderly(site: Upgrade) -> None:
 
 
 def check_frozen(site: Upgrade) -> None:
-    """An old engine that hung during the upgrade wakes up, and requests nothing more."""
+    """An old engine that hung during the conversion wakes up, and requests nothing more."""
     nova = site.nova
     site.segment_of("auto", DEAD, "cmp2")
     engine = site.engine(build=site.release)

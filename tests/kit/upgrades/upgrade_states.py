@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An upgrade from the first release that has host states, with a host in every state and an
+"""An upgrade from a release that has host states, with a host in every state and an
 instance in every kind of wait. Each host is named after the state in which the old engine leaves
 it. The checks read only what Nova, libvirt and the commands show, never a table.
 
@@ -22,6 +22,7 @@ from kit.pacemaker.fencing import Agents, Machine, write_devices
 from kit.product.recovery_site import NO_STORMS, Reports
 from kit.servers.mariadb import MariaDb
 from kit.services import Services, program
+from kit.upgrades.released import is_converted
 from kit.upgrades.upgrade import EX_TEMPFAIL, PROCESS, Upgrade, expire_leases, transaction
 
 STATES = ("in_service", "suspect", "fencing", "evacuating", "down", "returning", "degraded",
@@ -90,10 +91,11 @@ def hurry(services: Services, report: str) -> None:
 def convert(services: Services, engine: Any, release: pathlib.Path,
             server: MariaDb | None) -> dict[str, Any]:
     """Kills the old engine, and converts the database. Returns what was shown before."""
-    before = shown(services, release)
-    refused = run(services, "masakari-manage", "db", "sync")
-    assert refused.returncode == EX_TEMPFAIL, refused
+    if is_converted(release):
+        refused = run(services, "masakari-manage", "db", "sync")
+        assert refused.returncode == EX_TEMPFAIL, refused
     engine.kill()
+    before = shown(services, release)
     expire_leases(services, server)
     services.manage("db", "sync")
     check_kept(before, shown(services))
@@ -181,10 +183,12 @@ def check_every_state(site: Upgrade) -> None:
 
         site.engine()
         runs_on("recovering", "recovering")
+        if not is_converted(site.release):  # only a conversion makes the next try due
+            hurry(services, retried)
         runs_on("retried", "retried")
         site.end(retried, ("finished",))
         time.sleep(QUIET_S)
-        before["recovering"] = ("in_service", {})
+        before["recovering"] = before["retried"] = ("in_service", {})
         check_kept(before, shown(services))
         assert {uuid for _, uuid in nova.orders[n_orders:]} <= {guests["recovering"],
                                                                 guests["retried"]}
@@ -259,8 +263,13 @@ class ReleasedKvmHosts(KvmHosts):
             self.services.options["database"]["connection"] = server.url("masakari")
 
     def _wish(self, host: str, uuid: str) -> str | None:
-        """In the table of the releases."""
+        """In the table of the release."""
         with transaction(self.services, self.server) as execute:
+            if not is_converted(self.release):
+                row = execute("SELECT p.wish FROM masakari_c_placements p JOIN hosts h"
+                              " ON h.uuid = p.host_uuid WHERE h.name = ? AND p.instance_uuid = ?",
+                              (host, uuid)).fetchone()
+                return row and row[0]
             row = execute("SELECT running FROM masakari_c_guests WHERE host = ? AND uuid = ?",
                           (host, uuid)).fetchone()
         return row and ("running" if row[0] else "stopped")
@@ -323,7 +332,7 @@ def check_every_state_on_kvm(site: ReleasedKvmHosts) -> None:
     services.manage("recovery", "pause", build=old)
     site.crash("suspect")
     site.report("suspect")
-    for name in KVM_HOSTS[1:-1]:
+    for name in set(KVM_HOSTS[1:-1]) - {"fencing"}:  # which the pause may have made suspect
         wait_state(services, name, name, old)
     before = convert(services, engine, old, site.server)
     assert (before["stopping"][1], before["in-service"][1]) == (

@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The programs of 0.4.0 and later releases beside today's, on SQLite."""
+import json
+
+import pytest
+
+from fakes.nova import ModelNova
+from kit.host import BUILD, wait_until
+from kit.product.monitoring import Monitoring
+from kit.upgrades import released, rolling
+from kit.upgrades.release_cases import since
+from kit.upgrades.upgrade import Upgrade, fail, transaction
+from kit.upgrades.upgrade_states import run
+
+pytestmark = [pytest.mark.plain_build, since(released.FOURTH)]
+
+
+@pytest.mark.parametrize("check", [
+    rolling.check_rolling, rolling.check_storage_outage,
+    pytest.param(rolling.check_silent_host, marks=pytest.mark.full)])
+def test_a_rolling_upgrade(release, check):
+    with ModelNova(rolling.HOSTS) as nova, Upgrade(nova, release) as site:
+        check(site)
+
+
+def keys_of(value, path=""):
+    """The paths of all keys in JSON."""
+    if isinstance(value, list):
+        return {key for one in value for key in keys_of(one, path)}
+    if isinstance(value, dict):
+        return {key for name, one in value.items()
+                for key in (f"{path}.{name}", *keys_of(one, f"{path}.{name}"))}
+    return set()
+
+
+def test_every_json_key_of_the_status_is_there(release):
+    with ModelNova(rolling.HOSTS) as nova, Upgrade(nova, release) as site:
+        services = site.services
+        site.segment_of("auto", *rolling.HOSTS)
+        site.engine(build=release)
+        site.finish(fail(site, "host")[0])
+        site.finish(fail(site, "instance", "cmp2")[0])
+        services.manage("recovery", "pause", build=release)
+        services.db_sync()
+        for command in ("hosts", "instances", "what-if cmp2", "report", "doctor"):
+            before, now = (keys_of(json.loads(run(
+                services, "masakari-status", *command.split(), "--json", build=build).stdout))
+                for build in (release, BUILD))
+            assert len(before) > 3 and not before - now, command
+
+
+def start_site(it, build):
+    """The database and the API of a build, with the host of a monitor that probes a directory."""
+    it.options["storage"] = {"probes": f"dir:{it.dir}"}
+    it.services.db_sync(build=build)
+    api = it.services.api(build=build)
+    it.services.rest.segment_with_host("h1")
+    return api
+
+
+def wait_storage_report(it):
+    def is_stored():
+        with transaction(it.services) as execute:
+            return execute("SELECT 1 FROM masakari_c_storage_reports WHERE instr(storages, ?)",
+                           (f"dir:{it.dir}",)).fetchone()
+
+    wait_until(is_stored, 60, "the storage report")
+
+
+def wait_verified(it):
+    wait_until(lambda: rolling.described(it.services, "h1")["verified"], 60, "a check-in", 0.3)
+
+
+def test_an_old_monitor_reports_its_storage_and_its_host_is_not_verified(release):
+    with Monitoring() as it:
+        start_site(it, BUILD)
+        old = it.services.monitor(build=release, log_name="old")
+        wait_storage_report(it)
+        assert not rolling.described(it.services, "h1")["verified"]
+        assert "not verified" in run(it.services, "masakari-status", "hosts").stdout
+        assert old.stop() == 0
+        it.start_monitor()
+        wait_verified(it)
+
+
+def test_a_new_monitor_reports_its_storage_to_an_old_api(release):
+    with Monitoring() as it:
+        api = start_site(it, release)
+        it.start_monitor()
+        wait_storage_report(it)
+        assert any("POST /v1/check-ins" in line and "404" in line
+                   for line in api.log.read_text("utf-8").splitlines())
+        it.services.db_sync()
+        api.stop()
+        it.services.api()
+        wait_verified(it)
+        it.stop_cleanly()

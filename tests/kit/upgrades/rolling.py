@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An upgrade from a release whose records need no conversion, so that its programs go on working
+beside today's.
+
+    with ModelNova(HOSTS) as nova, Upgrade(nova, release) as site:
+        check_rolling(site)
+"""
+import json
+import pathlib
+import time
+from typing import Any
+
+from kit.host import BUILD, wait_until
+from kit.services import Services
+from kit.upgrades.upgrade import DEAD, Upgrade, check_recovered, expire_leases, fail
+from kit.upgrades.upgrade_states import QUIET_S, run, wait_state
+
+HOSTS = ("cmp1", "cmp2", "cmp3")
+
+
+def described(services: Services, name: str, build: pathlib.Path = BUILD) -> dict[str, Any]:
+    """What `masakari-status hosts` says of a host."""
+    done = run(services, "masakari-status", "hosts", "--json", build=build)
+    assert done.returncode == 0, done.stderr
+    return next(host for host in json.loads(done.stdout)["hosts"] if host["name"] == name)
+
+
+def check_rolling(site: Upgrade) -> None:
+    """The steps of the manual, during an evacuation. Each mix of engines recovers something."""
+    nova, services = site.nova, site.services
+    site.segment_of("auto", *HOSTS)
+    services.options["DEFAULT"]["graceful_shutdown_timeout"] = 1
+    old = site.engine(build=site.release)
+    for name, *words in (("api",), ("engine",), ("status", "hosts"),
+                         ("manage", "recovery", "pause")):
+        early = run(services, f"masakari-{name}", *words)
+        assert early.returncode != 0 and "run 'masakari-manage db sync'" in early.stderr, early
+
+    services.db_sync()
+    check_recovered(site, "instance", *fail(site, "instance", "cmp2"))
+    old.stop()
+    site.replace_api(site.release)
+    old = site.engine(build=site.release)
+    nova.fault("evacuate", "hang_after")
+    report, guests = fail(site, "host")
+    wait_until(lambda: nova.calls["evacuate"] > 0, 120, "an evacuation")
+
+    site.engine()
+    site.replace_api()
+    check_recovered(site, "instance", *fail(site, "instance", "cmp3"))
+    old.kill()
+    nova.heal()
+    # The new engine would take over 12 s later.
+    site.engines[-1].stop()
+    expire_leases(services, site.server)
+    site.engine()
+    check_recovered(site, "host", report, guests)
+
+
+def _report_storage(site: Upgrade, host: str, health: str, *instances: str) -> None:
+    site.rest.post("/storage-reports", {"storage_report": {
+        "hostname": host,
+        "instances": [{"uuid": uuid, "storages": [0], "runs": True} for uuid in instances],
+        "storages": [{"name": "rbd:vms", "health": health, "seconds": 20, "source": "probe"}]}})
+
+
+def check_storage_outage(site: Upgrade) -> None:
+    """An outage that the old API has stored lasts until today's API hears of its end."""
+    services = site.services
+    site.segment_of("auto", *HOSTS)
+    guest = site.nova.boot(DEAD)
+    _report_storage(site, "cmp2", "ok")
+    _report_storage(site, DEAD, "hung", guest)
+    before = described(services, DEAD, site.release)["storage"]
+    assert before and "rbd:vms" in json.dumps(before)
+
+    services.db_sync()
+    assert described(services, DEAD)["storage"].items() >= before.items()
+    site.engine()
+    site.replace_api()
+    for health, n_down, result in (("hung", 1, "needs_operator"), ("ok", 0, "recovered")):
+        _report_storage(site, "cmp2", "ok")
+        _report_storage(site, DEAD, health, guest)
+        said = json.loads(run(services, "masakari-status", "report", "--json").stdout)
+        assert said["instances_down"] == n_down, said
+        assert [(one["kind"], one["result"]) for one in said["failures"]] == [("storage", result)]
+    assert not site.nova.evacuations(guest)
+
+
+def check_silent_host(site: Upgrade) -> None:
+    """Today's engine finds a host silent, and the old programs forget that no monitor has reported
+    it. Nova shows it down, which is enough for a reported host without a fence device. Neither
+    engine evacuates it before there is proof."""
+    nova, services = site.nova, site.services
+    site.segment_of("auto", *HOSTS)
+    guest = nova.boot(DEAD)
+    services.db_sync()
+    site.replace_api()
+    services.options["host_failure"]["startup_grace"] = 0
+    site.rest.post("/check-ins", {"check_in": {
+        "kind": "instancemonitor", "hostname": DEAD, "machine": "a", "boot": "1", "counter": 1,
+        "interval": 15}})
+    new = site.engine()
+    nova.kill_host(DEAD, ago_s=90)
+    wait_state(services, DEAD, "fencing")
+    assert described(services, DEAD)["unreported"]
+
+    def stays() -> None:
+        time.sleep(services.options["host_failure"]["heartbeat_age"] + 2 * QUIET_S)
+        assert described(services, DEAD)["state"] == "fencing" and not nova.orders
+
+    old = site.engine(build=site.release)
+    for word in ("on", "off"):  # each replaces the host's row
+        services.manage("host", "maintenance", DEAD, word, build=site.release)
+    assert not described(services, DEAD)["unreported"]
+    stays()
+    new.stop()
+    stays()
+    old.stop()
+    site.engine()
+    stays()
+    services.manage("host", "confirm-off", DEAD, "--yes")
+    wait_state(services, DEAD, "down")
+    assert nova.evacuations(guest) == ["done"]
