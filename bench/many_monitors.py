@@ -121,8 +121,8 @@ async def play(port: int, n_hosts: int, checks_in: bool) -> None:
                 loop.call_later(random.uniform(0, PROBE_S), monitor.lose_storage)
 
     loop.add_signal_handler(signal.SIGUSR1, lose_storage)
-    loop.add_signal_handler(signal.SIGTERM, ended.set)
     await asyncio.gather(*map(begin, monitors))
+    loop.add_signal_handler(signal.SIGTERM, ended.set)
     print("ready", flush=True)
     await ended.wait()
     print(Monitor.n_failed, flush=True)

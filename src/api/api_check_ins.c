@@ -66,6 +66,7 @@ reply(MskApiCall *call, const MskCheckIn *check_in, const MskCheckInAnswer *answ
                                   "hostname to the name that it has there",
                                   check_in->hostname);
     }
+    call->is_routine = answer->effect == MSK_CHECK_IN_UNCHANGED;
     msk_call_reply_object(call, 200, "check_in",
                           json_pack("{s:s, s:s?, s:s*, s:I}", "status", status, "host",
                                     answer->host_name, "message", message, "clock_offset",
@@ -97,10 +98,16 @@ msk_api_check_in_create(MskApiCall *call)
         return;
     }
     const MskWallTime sent_at = check_in->clock;
+    MskKnownSenders *known = msk_check_in_desk_known(settings->desk);
+    MskStampBatch *stamps = msk_check_in_desk_stamps(settings->desk);
 
     advance_clock(call, check_in, sent_at);
-    MskStoreResult result = msk_store_check_in_judge(
-        settings->store, check_in, msk_check_in_desk_stamps(settings->desk), &answer, &error);
+    if (msk_known_senders_repeat(known, check_in, stamps, &answer)) {
+        reply(call, check_in, &answer);
+        return;
+    }
+    MskStoreResult result =
+        msk_store_check_in_judge(settings->store, check_in, stamps, &answer, &error);
 
     if (result == MSK_STORE_DONE && answer.effect == MSK_CHECK_IN_STORED && !check_in->is_dry_run) {
         if (!wait_for_turn(call)) {
@@ -116,7 +123,8 @@ msk_api_check_in_create(MskApiCall *call)
         return;
     }
     log_events(&answer.changed);
-    call->is_routine = answer.effect == MSK_CHECK_IN_UNCHANGED;
+    advance_clock(call, check_in, sent_at);
+    msk_known_senders_note(known, check_in, &answer);
     reply(call, check_in, &answer);
 }
 

@@ -24,6 +24,7 @@ enum {
 struct MskCheckInDesk {
     MskStore *store;
     MskStampBatch *stamps;
+    MskKnownSenders *known;
     MskWorker *worker;
 
     pthread_mutex_t mutex;
@@ -49,6 +50,7 @@ typedef struct {
     MskCheckInDesk *desk; /* for the main loop only */
     MskStore *store;
     MskStampBatch *stamps;
+    MskKnownSenders *known;
     MskCheckIn *own; /* (nullable) */
     bool removes_expired;
     GError *error;
@@ -77,6 +79,10 @@ run_job(void *data)
     }
     done =
         done && msk_store_stamps_write(self->store, self->stamps, &self->error) == MSK_STORE_DONE;
+    /* Also after a failure, so that the monitors do not go on being told that all is well. */
+    done = msk_store_known_senders_verify(self->store, self->known, done ? &self->error : NULL) ==
+               MSK_STORE_DONE &&
+           done;
     if (done && self->removes_expired &&
         msk_store_senders_expire(self->store, &self->error) != MSK_STORE_DONE) {
         g_prefix_error(&self->error, "removing expired monitors: ");
@@ -136,7 +142,7 @@ push_job(MskCheckInDesk *self, MskCheckIn *own, bool removes_expired, MskWorkFun
 {
     Job *job = g_new0(Job, 1);
 
-    *job = (Job){self, self->store, self->stamps, own, removes_expired, NULL};
+    *job = (Job){self, self->store, self->stamps, self->known, own, removes_expired, NULL};
     self->is_writing = true;
     msk_worker_push(self->worker, run_job, done, free_job, job);
 }
@@ -171,6 +177,7 @@ msk_check_in_desk_new(MskStore *store)
 
     self->store = store;
     self->stamps = msk_stamp_batch_new();
+    self->known = msk_known_senders_new();
     self->worker = msk_worker_new("check-ins");
     /* None of these fails with such arguments. */
     (void) pthread_mutex_init(&self->mutex, NULL);
@@ -207,6 +214,7 @@ msk_check_in_desk_free(MskCheckInDesk *self)
     msk_worker_free(self->worker);
     if (is_idle) {
         msk_stamp_batch_free(self->stamps);
+        msk_known_senders_free(self->known);
     }
     (void) pthread_cond_destroy(&self->left); /* nobody waits */
     (void) pthread_mutex_destroy(&self->mutex);
@@ -220,6 +228,12 @@ MskStampBatch *
 msk_check_in_desk_stamps(const MskCheckInDesk *self)
 {
     return self->stamps;
+}
+
+MskKnownSenders *
+msk_check_in_desk_known(const MskCheckInDesk *self)
+{
+    return self->known;
 }
 
 bool

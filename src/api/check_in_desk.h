@@ -7,11 +7,11 @@
  * only a few changed check-ins write at a time, so that a notification never queues behind
  * thousands of them.
  *
- * Threads: stamps, enter and leave are for any thread; the others belong to the main loop.
+ * Threads: new, open and free belong to the main loop; the others are for any thread.
  */
 
 #include "api/api_tls.h"
-#include "store/records/monitors.h"
+#include "store/records/known_senders.h"
 
 typedef struct MskCheckInDesk MskCheckInDesk;
 
@@ -30,7 +30,8 @@ void msk_check_in_desk_open(MskCheckInDesk *self, const char *name, const MskApi
  */
 bool msk_check_in_desk_free(MskCheckInDesk *self) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_check_in_desk_stamps: Returns: (owned by @self) */
+/* These return (owned by @self). */
+MskKnownSenders *msk_check_in_desk_known(const MskCheckInDesk *self);
 MskStampBatch *msk_check_in_desk_stamps(const MskCheckInDesk *self);
 
 /** msk_check_in_desk_enter: waits for a turn to write. Returns: false if too many are waiting, or

@@ -398,6 +398,7 @@ judge_work(MskDb *db, void *data, GError **error)
     bool is_foreign = answer->rival != NULL;
     bool has_report = self->check_in->storage != NULL && self->host.uuid != NULL && !is_foreign;
 
+    answer->sender_id = last != NULL ? last->id : 0;
     answer->effect = msk_sender_effect(last, self->check_in, answer->clock_offset_us, self->now);
     if (answer->effect == MSK_CHECK_IN_UNCHANGED &&
         (!has_same_host || last->is_foreign != is_foreign ||
@@ -519,7 +520,7 @@ write_change(MskDb *db, Arrival *self, MskRecordClock *clock, GError **error)
 {
     MskCheckIn *check_in = self->check_in;
     const MskSenderRow *last = self->last;
-    int64_t id = last != NULL ? last->id : 0;
+    int64_t *id = &self->answer.sender_id;
     bool has_report =
         check_in->storage != NULL && self->host.uuid != NULL && self->answer.rival == NULL;
     bool keeps_report =
@@ -528,13 +529,13 @@ write_change(MskDb *db, Arrival *self, MskRecordClock *clock, GError **error)
     return (self->obsolete == NULL || remove_senders(db, self->obsolete, error)) &&
            remove_previous_name(db, check_in, error) &&
            (last == NULL || last->host_uuid == NULL || keeps_report ||
-            msk_store_detach_storage_report(db, last->host_uuid, id, error)) &&
-           msk_store_write_stamp(db, &id, check_in->is_stopped ? 0 : check_in->interval_s,
+            msk_store_detach_storage_report(db, last->host_uuid, *id, error)) &&
+           msk_store_write_stamp(db, id, check_in->is_stopped ? 0 : check_in->interval_s,
                                  clock->now, error) &&
-           write_sender(db, self, id, clock->now, error) &&
-           (check_in->kind != MSK_SENDER_HOST_MONITOR || write_view(db, self, id, error)) &&
+           write_sender(db, self, *id, clock->now, error) &&
+           (check_in->kind != MSK_SENDER_HOST_MONITOR || write_view(db, self, *id, error)) &&
            (!has_report ||
-            msk_store_write_storage_report(db, clock, self->host.uuid, check_in->storage, id,
+            msk_store_write_storage_report(db, clock, self->host.uuid, check_in->storage, *id,
                                            &self->answer.changed, error));
 }
 

@@ -27,6 +27,7 @@ typedef enum {
 /* What the store makes of a check-in. */
 typedef struct {
     MskCheckInEffect effect;
+    int64_t sender_id; /* 0 if it has no row */
     char *host_name;   /* (nullable) the host that the sender's name means */
     bool is_ambiguous; /* there is none because the name fits several */
     char *rival;       /* (nullable) the sender is foreign; this machine is the host */
@@ -56,7 +57,7 @@ MskStoreResult msk_store_check_in_judge(MskStore *self, MskCheckIn *check_in, Ms
 
 /**
  * msk_store_senders_forget: removes the senders that have that host name, or belong to the host of
- * that name. One that still runs is back with its next check-in.
+ * that name. One that still runs is back within two check-ins.
  * @kind: MSK_N_SENDER_KINDS for all kinds.
  *
  * Returns: DONE, NOT_FOUND.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/records/monitors.h"
+#include "store/records/known_senders.h"
 #include "store/records/storage_reports.h"
 #include "store/test_fixture.h"
 
@@ -303,6 +303,65 @@ test_old_reports(Site *self, G_GNUC_UNUSED const void *data)
                   MSK_STORE_NAME_TAKEN);
     set_absence(self, MSK_ABSENCE_NONE);
     ASSERT_DONE(msk_store_storage_report_repeat(self->store, "cmp1", first, batch, error));
+}
+
+static void
+introduce(const Site *self, MskKnownSenders *known, MskCheckIn *check_in)
+{
+    g_auto(MskCheckInAnswer) answer = send_for_answer(self, check_in);
+
+    msk_known_senders_note(known, check_in, &answer);
+}
+
+/* Returns: whether it is still known after the next comparison with the tables. */
+static bool
+stays_known(const Site *self, MskKnownSenders *known, const MskCheckIn *check_in)
+{
+    g_autoptr(MskStampBatch) batch = msk_stamp_batch_new();
+    bool repeats = false;
+
+    for (unsigned i = 0; i < 2; i++) {
+        g_auto(MskCheckInAnswer) answer = {0};
+
+        repeats = msk_known_senders_repeat(known, check_in, batch, &answer);
+        ASSERT_DONE(msk_store_stamps_write(self->store, batch, error));
+        ASSERT_DONE(msk_store_known_senders_verify(self->store, known, error));
+    }
+    return repeats;
+}
+
+static void
+test_known_senders(Site *self, G_GNUC_UNUSED const void *data)
+{
+    g_autoptr(MskKnownSenders) known = msk_known_senders_new();
+    g_autoptr(MskCheckIn) one = monitor(INSTANCES, "cmp1", "a");
+    g_autoptr(MskCheckIn) copy = monitor(INSTANCES, "cmp1", "b");
+
+    set_storage(one, "ok");
+    introduce(self, known, one);
+    pass(self, 600);
+    g_assert_true(stays_known(self, known, one));
+    g_assert_cmpint(silence_s(self, self->cmp1), <, 600);
+    introduce(self, known, copy);
+    g_assert_false(stays_known(self, known, copy));
+
+    one->counter++;
+    g_assert_false(stays_known(self, known, one));
+    (void) send(self, one); /* through another API */
+    one->counter--;
+    g_assert_false(stays_known(self, known, one));
+    one->counter++;
+
+    introduce(self, known, one);
+    ASSERT_DONE(msk_store_storage_report_forget(self->store, self->cmp1->uuid, error));
+    g_assert_false(stays_known(self, known, one));
+    introduce(self, known, one);
+    ASSERT_DONE(msk_store_senders_forget(self->store, "cmp1", INSTANCES, error));
+    g_assert_false(stays_known(self, known, one));
+    introduce(self, known, one);
+    g_assert_true(stays_known(self, known, one));
+    ASSERT_DONE(msk_store_host_delete(self->store, self->segment->uuid, self->cmp1->uuid, error));
+    g_assert_false(stays_known(self, known, one));
 }
 
 /* ---- names and machines ------------------------------------------------------------------ */
@@ -638,6 +697,7 @@ main(int argc, char **argv)
     ADD("a-late-check-in-undoes-nothing", test_late);
     ADD("clock-and-dry-run", test_clock_and_dry_run);
     ADD("reports-without-check-ins", test_old_reports);
+    ADD("known-senders", test_known_senders);
     ADD("names", test_names);
     ADD("a-copied-name-counts-for-nothing", test_copied_name);
     ADD("a-reinstalled-host-takes-over", test_reinstalled);
