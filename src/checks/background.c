@@ -104,10 +104,12 @@ mention_machine(GPtrArray *results, const char *machine)
 }
 
 static bool
-store_outcome(Lane *self, MskStore *store, MskCheckId id, MskCheckOutcome *outcome,
+store_outcome(Lane *self, MskStore *store, MskCheckId id, const MskCheckRun *run,
               const GPtrArray *stored, GError **error)
 {
     const MskCheckType *type = msk_check_type(id);
+    const MskCheckOutcome *outcome = &run->outcomes[id];
+    const MskHostOverview *overview = run->facts.overview;
     const char *machine = type->is_local ? self->checks->machine : NULL;
     g_autoptr(GPtrArray) before = set_of(stored, type->name, machine);
 
@@ -115,7 +117,8 @@ store_outcome(Lane *self, MskStore *store, MskCheckId id, MskCheckOutcome *outco
         mention_machine(outcome->results, machine);
     }
     g_autoptr(GPtrArray) after =
-        msk_settle(self->settling[id], outcome, before, self->round, type->period);
+        msk_settle(self->settling[id], outcome, before,
+                   overview != NULL ? overview->troubled : NULL, self->round, type->period);
 
     return before->len + after->len == 0 || replace(store, type->name, machine, after, error);
 }
@@ -334,8 +337,7 @@ run_round(Lane *self, MskConfig *config, GError **error)
         return false;
     }
     for (MskCheckId id = 0; id < MSK_N_CHECKS; id++) {
-        if ((due & MSK_CHECK_BIT(id)) != 0 &&
-            !store_outcome(self, store, id, &run->outcomes[id], stored, error)) {
+        if ((due & MSK_CHECK_BIT(id)) != 0 && !store_outcome(self, store, id, run, stored, error)) {
             return false;
         }
     }

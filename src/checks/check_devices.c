@@ -15,6 +15,9 @@
 
 #define REPAIR                                                                                     \
     "repair the device or correct its options: nothing is moved from a host that cannot be fenced"
+#define REACH                                                                                      \
+    "check that the device runs, and its address, user name and password: nothing is moved from "  \
+    "a host that cannot be fenced"
 #define CORRECT_ADDRESS "correct its address, and its plug or systems_uri"
 
 /* ---- doctor's query ---------------------------------------------------------------------- */
@@ -56,11 +59,16 @@ query_devices(void *data, void *check)
         }
         device->timeout_s = MIN(device->timeout_s, limit_s);
         g_clear_pointer(&device->failure, g_free);
-        if (msk_fence_device_query(device, self->host->name, run->engine->fence_agents_dir, -1,
-                                   &device->failure) == MSK_FENCE_IS_OFF &&
-            device->distrust == NULL &&
-            msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF &&
-            seems_alive(&run->facts, self->host)) {
+        MskFenceResult result = msk_fence_device_query(
+            device, self->host->name, run->engine->fence_agents_dir, -1, &device->failure);
+        bool should_be_on = device->distrust == NULL &&
+                            msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF &&
+                            seems_alive(&run->facts, self->host);
+
+        /* The engine's next check finds the same, unless its checks are turned off. */
+        if (should_be_on && result == MSK_FENCE_DONE && run->engine->device_check_us > 0) {
+            device->trust = MSK_DEVICE_VERIFIED;
+        } else if (should_be_on && result == MSK_FENCE_IS_OFF) {
             g_autofree char *name = msk_fence_device_name(device);
 
             device->trust = MSK_DEVICE_DISAGREES;
@@ -128,7 +136,7 @@ judge_device(const MskFenceDevice *device, MskAbout about, GPtrArray *findings)
                   device->distrust);
     } else if (device->failure != NULL) {
         about.kind = MSK_FOUND_DEVICE_UNREACHABLE;
-        msk_found(findings, &about, REPAIR, "%s", device->failure);
+        msk_found(findings, &about, REACH, "%s", device->failure);
     }
     if (device->mistake != NULL) {
         msk_found(findings,
@@ -146,7 +154,7 @@ judge_pacemakers(const MskHostWatch *host, MskLapse lapse, GPtrArray *findings)
         const char *predicate;
         const char *remedy;
     } faults[MSK_N_DEVICES_STATES] = {
-        [MSK_DEVICES_FAIL] = {MSK_FOUND_DEVICE_UNREACHABLE, "does not answer", REPAIR},
+        [MSK_DEVICES_FAIL] = {MSK_FOUND_DEVICE_UNREACHABLE, "does not answer", REACH},
         [MSK_DEVICES_DISAGREE] = {MSK_FOUND_DEVICE_DISAGREES, "says \"off\" while the host runs",
                                   CORRECT_ADDRESS " in Pacemaker, which still uses it"},
         [MSK_DEVICES_SHARED] = {MSK_FOUND_DEVICE_SHARED, "also switches another host",

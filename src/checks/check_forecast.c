@@ -9,6 +9,8 @@
 #include "program/compute_new.h"
 #include "program/operator_context.h"
 #include "checks/checks.h"
+#include "checks/host_advice.h"
+#include "engine/host/liveness.h"
 
 #define MIB_PER_GIB     1024.0
 #define GATEWAY_TIMEOUT 504
@@ -224,6 +226,42 @@ is_in_doubt(const MskCheckRun *run)
     return in_doubt;
 }
 
+static bool
+may_any_be_down(const MskFacts *facts, const GArray *verdicts)
+{
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
+        const MskTarget *host = verdict->source;
+
+        if (facts->overview == NULL || host->uuid == NULL) {
+            continue;
+        }
+        const MskHostRecord *record = g_hash_table_lookup(facts->troubled, host->uuid);
+
+        if (g_hash_table_contains(facts->overview->down, host->uuid) ||
+            (verdict->instance->should_run &&
+             (msk_host_lacks_heartbeat(host, record) ||
+              (record != NULL &&
+               (!msk_host_is_alive(record) || msk_host_lacks_storage(record)))))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+may_freeze_unrecovered(const MskCheckRun *run)
+{
+    const GPtrArray *results = run->outcomes[MSK_CHECK_WATCHERS].results;
+
+    for (unsigned i = 0; results != NULL && i < results->len; i++) {
+        if (msk_result_is(g_ptr_array_index(results, i), MSK_FOUND_FREEZE_UNRECOVERED)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Missing room is told for each segment, and room that is not known by the check that reads it. */
 static void
 tell_protection(const MskCheckRun *run, const GArray *verdicts, GPtrArray *findings)
@@ -247,16 +285,21 @@ tell_protection(const MskCheckRun *run, const GArray *verdicts, GPtrArray *findi
         n_recovered + n_excluded < verdicts->len) {
         return;
     }
-    if (is_in_doubt(run)) {
+    if (may_any_be_down(&run->facts, verdicts)) {
+        msk_found_skipped(findings, "protection",
+                          "not verified: all %u %sinstances fit on other hosts, but some are down "
+                          "now, or may be; see 'masakari-status hosts'",
+                          n_recovered, n_excluded > 0 ? "other " : "");
+    } else if (is_in_doubt(run)) {
         msk_found_skipped(
             findings, "protection",
             "not verified: all %u %sinstances fit on other hosts, but it is not known "
             "that each host is watched and can be fenced",
             n_recovered, n_excluded > 0 ? "other " : "");
     } else {
-        msk_found_ok(findings, "protection",
-                     "all %u %sinstances are evacuated when their host fails", n_recovered,
-                     n_excluded > 0 ? "other " : "");
+        msk_found_ok(findings, "protection", "all %u %sinstances are evacuated when their host %s",
+                     n_recovered, n_excluded > 0 ? "other " : "",
+                     may_freeze_unrecovered(run) ? "loses its power" : "fails");
     }
 }
 

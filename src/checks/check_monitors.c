@@ -3,9 +3,9 @@
 /* The checks of what the API and the monitors say of themselves. */
 
 #include "checks/checks.h"
+#include "fence/fence_agent.h"
 #include "fence/fence_survey.h"
 #include "store/records/storage_reports.h"
-#include "store/tables/notification_rows.h"
 
 #define SUBJECT "monitors"
 
@@ -17,21 +17,18 @@
 MskWatch *
 msk_watch_read(MskStore *store, const MskConfig *config, const MskFacts *facts, GError **error)
 {
-    const MskPage oldest = {.sorts = &(MskSort){"id", false}, .n_sorts = 1, .limit = 1};
     g_auto(MskSenders) senders = {0};
-    g_autoptr(GPtrArray) notifications = NULL;
+    MskWallTime first_posted = {0};
     g_autoptr(GHashTable) reports = NULL;
 
     if (msk_store_senders(store, &senders, error) != MSK_STORE_DONE ||
-        msk_store_notification_list(store, NULL, &oldest, &notifications, error) !=
-            MSK_STORE_DONE ||
+        msk_store_first_posted(store, &first_posted, error) != MSK_STORE_DONE ||
         msk_store_storage_reports(store, false, &reports, error) != MSK_STORE_DONE) {
         return NULL;
     }
-    const MskNotification *first = notifications->len > 0 ? notifications->pdata[0] : NULL;
     const MskOlderMonitors older = {
         .is_declared = msk_config_bool(config, "checks", "older_monitors"),
-        .first_notified = {first != NULL ? first->meta.created_at_us : 0},
+        .first_notified = first_posted,
         .storage_reports = reports,
     };
 
@@ -198,13 +195,16 @@ tell_name(const Subject *self)
                   ", so its notifications are refused",
                   self->title, machine);
     } else if (msk_sender_is_misnamed(self->sender)) {
+        g_autofree char *sender =
+            msk_quoted(check_in->machine_name != NULL ? check_in->machine_name : check_in->machine);
+
         msk_found(
             self->findings, &found,
             "set [DEFAULT] hostname of the monitor to the name in 'masakari-status hosts', or "
             "run: masakari-manage host add " MSK_HOST,
-            "the %s calls its host " MSK_HOST
+            "the %s on the machine %s calls its host " MSK_HOST
             ", which fits no host of a segment or several, so its notifications are refused",
-            self->title);
+            self->title, sender);
     }
 }
 
@@ -371,20 +371,60 @@ msk_check_monitors(MskCheck *self)
 
 /* ---- who would see the failure of a host ------------------------------------------------- */
 
+/* What the engine can learn from the devices of a host. The best of them counts. */
+typedef enum { NO_DEVICE, NEVER_CHECKED, BROKEN, NOT_CHECKED_YET, VERIFIED } Sight;
+
 /* @plan: (nullable) */
-static bool
-has_verified_device(const MskFencePlan *plan)
+static Sight
+sight_of(const MskCheckRun *run, const MskFencePlan *plan)
 {
+    Sight best = NO_DEVICE;
+
     for (unsigned i = 0; plan != NULL && i < plan->devices->len; i++) {
         const MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
+        Sight sight = NO_DEVICE;
 
-        if (device->trust == MSK_DEVICE_VERIFIED && device->failure == NULL) {
-            return true;
+        if (device->failure != NULL || device->distrust != NULL) {
+            sight = BROKEN;
+        } else if (device->trust == MSK_DEVICE_VERIFIED) {
+            sight = VERIFIED;
+        } else if (msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF) {
+            sight = run->engine->device_check_us > 0 ? NOT_CHECKED_YET : NEVER_CHECKED;
         }
+        best = MAX(best, sight);
     }
-    return false;
+    return best;
 }
 
+static const char *
+unwatched_remedy(Sight sight)
+{
+    return sight == BROKEN ? "repair its fence device, which has a finding of its own"
+           : sight == NEVER_CHECKED
+               ? "set [fencing] check_interval above 0, so that the engine verifies its fence "
+                 "device"
+               : "repair the host monitors of its cluster, make it a member or remote node of a "
+                 "cluster, or give it a fence device in [fencing] devices_file";
+}
+
+/* Its device says "on", and no cluster fences it. */
+static void
+tell_frozen(const MskCheck *self, const MskHostWatch *host)
+{
+    bool is_enabled = self->run->engine->host.fences_silent_hosts;
+
+    if (!host->may_have_older_monitors && (!is_enabled || host->newest == NULL)) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_FREEZE_UNRECOVERED, .host = host->host),
+                  is_enabled ? "start a monitor there, as [host_failure] fence_silent_hosts needs "
+                               "its check-ins"
+                             : "set [host_failure] fence_silent_hosts = true, or run host monitors "
+                               "in a cluster",
+                  "a host that freezes or loses its network stays down until an operator powers it "
+                  "off, as no host monitor watches " MSK_HOST);
+    }
+}
+
+/* @hosts: (element-type MskHostDevices) */
 static void
 tell_unwatched(const MskCheck *self, const GPtrArray *hosts, bool are_all)
 {
@@ -404,11 +444,12 @@ tell_unwatched(const MskCheck *self, const GPtrArray *hosts, bool are_all)
                           : "no crash of an instance would be reported");
     }
     for (unsigned i = 0; i < hosts->len && !(has_none && are_all); i++) {
+        const MskHostDevices *one = g_ptr_array_index(hosts, i);
+
         msk_found(self->findings,
-                  MSK_AS(MSK_FOUND_HOST_UNWATCHED, .host = hosts->pdata[i],
+                  MSK_AS(MSK_FOUND_HOST_UNWATCHED, .host = one->host,
                          .level = has_none ? MSK_FINDING_WARNING : MSK_FINDING_PROBLEM),
-                  "repair the host monitors of its cluster, make it a member or remote node of a "
-                  "cluster, or give it a fence device in [fencing] devices_file",
+                  unwatched_remedy(sight_of(self->run, one->plan)),
                   "nothing would notice a failure of " MSK_HOST ": no working host monitor sees it "
                   "in a cluster with quorum, and the engine has no verified fence device for it");
     }
@@ -420,6 +461,7 @@ msk_check_watchers(MskCheck *self)
     const MskFacts *facts = &self->run->facts;
     g_autoptr(GPtrArray) unwatched = g_ptr_array_new();
     g_auto(MskNames) by_device = {0};
+    g_auto(MskNames) unchecked = {0};
     g_auto(MskNames) older = {0};
     unsigned n_by_cluster = 0;
 
@@ -430,24 +472,28 @@ msk_check_watchers(MskCheck *self)
     }
     /* A single host has no other that could take its instances. */
     for (unsigned i = 0; facts->devices->len > 1 && i < facts->devices->len; i++) {
-        const MskHostDevices *one = g_ptr_array_index(facts->devices, i);
+        MskHostDevices *one = g_ptr_array_index(facts->devices, i);
         const MskHostWatch *host = msk_watch_find(facts->watch, one->host->uuid);
+        Sight sight = sight_of(self->run, one->plan);
 
         if (host->is_out || msk_host_is_rebooting(host)) {
             continue;
         }
         if (host->is_watched) {
             n_by_cluster++;
-        } else if (has_verified_device(one->plan)) {
+        } else if (sight == VERIFIED) {
             msk_names_add_name(&by_device, one->host->name);
+            tell_frozen(self, host);
         } else if (host->may_have_older_monitors) {
             msk_names_add_name(&older, one->host->name);
+        } else if (sight == NOT_CHECKED_YET) {
+            msk_names_add_name(&unchecked, one->host->name);
         } else {
-            g_ptr_array_add(unwatched, one->host);
+            g_ptr_array_add(unwatched, one);
         }
     }
     if (facts->devices->len > 0) {
-        tell_unwatched(self, unwatched, unwatched->len > 0 && by_device.n == 0);
+        tell_unwatched(self, unwatched, unwatched->len > 0 && by_device.n + unchecked.n == 0);
     }
     if (n_by_cluster > 0) {
         msk_found_ok(self->findings, SUBJECT, "host monitors watch %u of %u hosts", n_by_cluster,
@@ -461,6 +507,13 @@ msk_check_watchers(MskCheck *self)
                          ? ""
                          : "; a power cut is recovered, but a frozen host only with [host_failure] "
                            "fence_silent_hosts");
+    }
+    if (unchecked.n > 0) {
+        self->facts.has_unverified_hosts = true;
+        msk_found_skipped(self->findings, SUBJECT,
+                          "not verified yet: the engine watches %s once their fence devices have "
+                          "said \"on\" while they run",
+                          msk_names_text(&unchecked));
     }
     if (older.n > 0) {
         self->facts.has_unverified_hosts = true;

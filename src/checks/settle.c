@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "checks/settle.h"
 
+#include "engine/host/liveness.h"
+
 /* Both map the identity of a finding to an int64_t, the round since which that is so. */
 struct MskSettling {
     GHashTable *found;  /* and not stored yet */
@@ -44,9 +46,45 @@ carry(GHashTable *before, GHashTable *now, const char *identity, int64_t round)
     return round - since;
 }
 
+/* The checks do not look for these on a host that is missing. */
+static bool
+needs_living_host(const MskFinding *finding)
+{
+    static const MskFindingKind kinds[] = {
+        MSK_FOUND_CERTIFICATE_EXPIRES, MSK_FOUND_DISK_FULL,       MSK_FOUND_CLOCK_OFFSET,
+        MSK_FOUND_MONITOR_DEAD,        MSK_FOUND_MONITOR_MISSING, MSK_FOUND_MONITOR_BLIND,
+        MSK_FOUND_MONITOR_REFUSED,     MSK_FOUND_NO_QUORUM,       MSK_FOUND_HOST_UNWATCHED,
+        MSK_FOUND_HOST_SILENT,         MSK_FOUND_COMPUTE_DOWN,    MSK_FOUND_COMPUTE_DISABLED,
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(kinds); i++) {
+        if (g_str_equal(finding->name, msk_finding_type(kinds[i])->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* host_silent says that nothing recovers the instances, so it ends with their evacuation. */
+static bool
+is_hidden_by_failure(const MskFinding *finding, const GPtrArray *troubled)
+{
+    for (unsigned i = 0; troubled != NULL && i < troubled->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(troubled, i);
+
+        if (g_strcmp0(record->host->name, finding->host) == 0) {
+            return !msk_host_is_alive(record) && !record->wish.maintenance &&
+                   needs_living_host(finding) &&
+                   (record->state != MSK_HOST_DOWN ||
+                    !g_str_equal(finding->name, msk_finding_type(MSK_FOUND_HOST_SILENT)->name));
+        }
+    }
+    return false;
+}
+
 GPtrArray *
 msk_settle(MskSettling *self, const MskCheckOutcome *outcome, const GPtrArray *stored,
-           int64_t round, unsigned period)
+           const GPtrArray *troubled, int64_t round, unsigned period)
 {
     g_autoptr(GHashTable) found = g_steal_pointer(&self->found);
     g_autoptr(GHashTable) missed = g_steal_pointer(&self->missed);
@@ -79,8 +117,9 @@ msk_settle(MskSettling *self, const MskCheckOutcome *outcome, const GPtrArray *s
             outcome->is_incomplete && !g_str_equal(((MskFinding *) finding)->name,
                                                    msk_finding_type(MSK_FOUND_NO_ANSWER)->name);
 
-        if (stands || (period <= MSK_ROUNDS_TO_CLOSE &&
-                       carry(missed, self->missed, identity, round) < MSK_ROUNDS_TO_CLOSE)) {
+        if (stands || is_hidden_by_failure(finding, troubled) ||
+            (period <= MSK_ROUNDS_TO_CLOSE &&
+             carry(missed, self->missed, identity, round) < MSK_ROUNDS_TO_CLOSE)) {
             g_ptr_array_add(set, finding);
         }
     }

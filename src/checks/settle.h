@@ -24,9 +24,11 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskSettling, msk_settling_free)
 /**
  * msk_settle:
  * @stored: (element-type MskFinding) what is stored of this check.
+ * @troubled: (nullable) (element-type MskHostRecord) A finding does not close because its host has
+ *   gone missing.
  * @period: of the check. One that runs rarely closes a finding at once.
  *
  * Returns: (transfer container) (element-type MskFinding) the new set, of @outcome and @stored.
  */
 GPtrArray *msk_settle(MskSettling *self, const MskCheckOutcome *outcome, const GPtrArray *stored,
-                      int64_t round, unsigned period);
+                      const GPtrArray *troubled, int64_t round, unsigned period);

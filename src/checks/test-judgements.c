@@ -61,8 +61,12 @@ static const Case cases[] = {
     {"half-upgraded", 3, "h3 new; h3 reports", ""},
     {"kind-never-deployed", 3, "*/instance none", ""},
     {"devices-need-no-cluster", 3, "*/host none; * device", ""},
-    {"unverified-device", 3, "*/host none; * device; h2 unverified",
+    {"unverified-device", 3, "*/host none; * device; h2 unverified", ""},
+    {"device-never-checked", 3, "*/host none; * device; h2 unverified; site no-device-checks",
      "host_unwatched@h2!failure_unseen"},
+    {"no-monitor-and-unverified-devices", 3, "*/instance none; */host none; * device unverified",
+     "no_monitors!crash_unseen"},
+    {"held", 3, "h1 held", "host_down@h1 recovery_held@h1!held"},
     {"new-host", 3, "h3 new; site notified",
      "host_not_fenceable@h3!no_fencing host_unwatched@h3!failure_unseen "
      "monitor_missing@h3!crash_unseen"},
@@ -104,6 +108,44 @@ static const Case cases[] = {
     {"unknown-option", 2, "h1 device mistake", "device_option_unknown@h1"},
     {"no-device", 2, "h2 no-pacemaker-device", "host_not_fenceable@h2!no_fencing"},
     {"pacemakers-device-fails", 2, "h2 pacemaker-device-fails", "device_unreachable@h2!no_fencing"},
+};
+
+/* What a finding says, and how soon. */
+typedef struct {
+    Case setup;
+    MskFindingKind kind;
+    const char *words; /* (nullable) of its text or its remedy; NULL: it is not found */
+    int wait;
+} Wording;
+
+static const Wording wordings[] = {
+    {{"held-is-told-soon", 3, "h1 held", NULL}, MSK_FOUND_RECOVERY_HELD, "confirm-off h1", 1},
+    {{"freeze", 2, "*/host none; * device", NULL},
+     MSK_FOUND_FREEZE_UNRECOVERED,
+     "fence_silent_hosts = true",
+     MSK_NEVER_STORED},
+    {{"freeze-in-a-cluster", 2, "* device", NULL}, MSK_FOUND_FREEZE_UNRECOVERED, NULL, 0},
+    {{"freeze-is-fenced", 2, "*/host none; * device; site fences-silent", NULL},
+     MSK_FOUND_FREEZE_UNRECOVERED,
+     NULL,
+     0},
+    {{"freeze-without-check-ins", 2, "*/host none; h1/instance none; * device; site fences-silent",
+      NULL},
+     MSK_FOUND_FREEZE_UNRECOVERED,
+     "start a monitor",
+     MSK_NEVER_STORED},
+    {{"unwatched-with-a-device", 2, "*/host none; * device; h1 shared", NULL},
+     MSK_FOUND_HOST_UNWATCHED,
+     "repair its fence device",
+     1},
+    {{"password", 2, "h1 device fails", NULL},
+     MSK_FOUND_DEVICE_UNREACHABLE,
+     "address, user name and password",
+     0},
+    {{"misnamed-machine", 2, "h1/instance misnamed", NULL},
+     MSK_FOUND_MONITOR_MISNAMED,
+     "on the machine h1",
+     2},
 };
 
 typedef struct {
@@ -204,6 +246,7 @@ world_init(World *self, unsigned n_hosts)
                                        .wall = {NOW},
                                        .troubled = g_ptr_array_new_with_free_func(free_record),
                                        .pauses = g_ptr_array_new()};
+    self->engine.device_check_us = SECONDS(3600);
     self->site = (MskSiteKind){.no_fence_device = MSK_FINDING_WARNING, .no_fence_device_risk = ""};
     self->run = (MskCheckRun){.engine = &self->engine, .site = &self->site, .mode = MSK_BY_ENGINE};
     *facts = (MskFacts){
@@ -371,6 +414,13 @@ change_host(World *self, unsigned index, const char *word, int n)
 
     if (IS("maintenance") || IS("failed")) {
         add_record(self, host, IS("maintenance"), n);
+    } else if (IS("held")) {
+        add_record(self, host, false, n);
+        MskHostRecord *record = g_hash_table_lookup(facts->troubled, host->uuid);
+
+        record->state = MSK_HOST_FENCING;
+        record->evidence.absence = MSK_ABSENCE_SILENT;
+        record->evidence.is_unreported = true;
     } else if (IS("nova-down")) {
         ((MskComputeService *) facts->services->pdata[index])->up = false;
     } else if (IS("reports")) {
@@ -394,6 +444,10 @@ change_site(World *self, const char *word)
 {
     if (IS("notified")) {
         self->older.first_notified = (MskWallTime){AGO(2 * WEEK_S).us};
+    } else if (IS("no-device-checks")) {
+        self->engine.device_check_us = 0;
+    } else if (IS("fences-silent")) {
+        self->engine.host.fences_silent_hosts = true;
     } else if (IS("declared")) {
         self->older.is_declared = true;
     } else {
@@ -466,10 +520,10 @@ describe(const MskCheck *check)
     return g_strjoinv(" ", (char **) words->pdata);
 }
 
-static void
-test_case(const void *data)
+/* Returns: (transfer full) (element-type MskResult) */
+static GPtrArray *
+judge(const Case *one, char **ret_found)
 {
-    const Case *one = data;
     g_auto(GStrv) changes = g_strsplit(one->changes, "; ", -1);
     g_autoptr(GPtrArray) results = msk_results_new();
     World world = {0};
@@ -493,10 +547,41 @@ test_case(const void *data)
     msk_check_names(&check);
     msk_check_segments(&check);
     msk_judge_holds(&check, world.overview.troubled);
-    g_autofree char *found = describe(&check);
-
-    g_assert_cmpstr(found, ==, one->findings);
+    *ret_found = describe(&check);
     world_clear(&world);
+    return g_steal_pointer(&results);
+}
+
+static void
+test_case(const void *data)
+{
+    const Case *one = data;
+    g_autofree char *found = NULL;
+
+    g_ptr_array_unref(judge(one, &found));
+    g_assert_cmpstr(found, ==, one->findings);
+}
+
+static void
+test_wording(const void *data)
+{
+    const Wording *one = data;
+    g_autofree char *found = NULL;
+    g_autoptr(GPtrArray) results = judge(&one->setup, &found);
+    bool is_found = false;
+
+    for (unsigned i = 0; i < results->len; i++) {
+        const MskResult *result = g_ptr_array_index(results, i);
+
+        if (msk_result_is(result, one->kind)) {
+            g_autofree char *all = g_strconcat(result->finding.text, result->finding.remedy, NULL);
+
+            is_found = true;
+            g_assert_true(one->words != NULL && strstr(all, one->words) != NULL);
+            g_assert_cmpint(result->wait, ==, one->wait);
+        }
+    }
+    g_assert_true(is_found == (one->words != NULL));
 }
 
 int
@@ -508,6 +593,11 @@ main(int argc, char **argv)
         g_autofree char *path = g_strconcat("/judgements/", cases[i].name, NULL);
 
         g_test_add_data_func(path, &cases[i], test_case);
+    }
+    for (size_t i = 0; i < G_N_ELEMENTS(wordings); i++) {
+        g_autofree char *path = g_strconcat("/wordings/", wordings[i].setup.name, NULL);
+
+        g_test_add_data_func(path, &wordings[i], test_wording);
     }
     return g_test_run();
 }

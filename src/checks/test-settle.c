@@ -3,7 +3,7 @@
 
 /* One letter for each round. The check has found it (F), has not (.), could not run (?), or was
  * not due (space). After the round it is stored (S), or not (.). At a bar another engine takes
- * over.
+ * over. It is also not found while its host is missing (x), or missing and on maintenance (m).
  */
 static const struct {
     const char *name;
@@ -20,6 +20,8 @@ static const struct {
     {"nothing-opens-meanwhile", 0, 1, "???", "..."},
     {"only-for-doctor", MSK_NEVER_STORED, 1, "FFF", "..."},
     {"rare-check", 1, 6, "F     F     .", "......SSSSSS."},
+    {"host-is-missing", 0, 1, "F.xxxxx...", "SSSSSSSSS."},
+    {"missing-on-maintenance", 0, 1, "Fmmm", "SSS."},
     {"another-engine", 3, 1, "FFFF|FF...", "...S|SSSS."},
 };
 
@@ -46,10 +48,19 @@ test_case(const void *data)
                       "it is dead");
         }
         if (seen[round] != ' ') {
+            char name[] = "h";
+            MskHostRecord record = {.host = &(MskHost){.name = name},
+                                    .wish.maintenance = seen[round] == 'm',
+                                    .evidence.absence = MSK_ABSENCE_SILENT};
+            g_autoptr(GPtrArray) troubled = g_ptr_array_new();
+
+            if (seen[round] == 'x' || seen[round] == 'm') {
+                g_ptr_array_add(troubled, &record);
+            }
             g_autoptr(GPtrArray) before = g_steal_pointer(&stored);
             g_autoptr(GPtrArray) set =
                 msk_settle(settling, &(MskCheckOutcome){results, seen[round] == '?'}, before,
-                           (int64_t) round, cases[i].period);
+                           troubled, (int64_t) round, cases[i].period);
 
             stored = msk_findings_new();
             for (unsigned k = 0; k < set->len; k++) {

@@ -67,7 +67,7 @@ typedef struct {
 /* What is known of monitors that never check in: those of Python Masakari, and of 0.4.0. */
 typedef struct {
     bool is_declared;            /* [checks] older_monitors */
-    MskWallTime first_notified;  /* when the oldest notification was stored; 0 if there is none */
+    MskWallTime first_notified;  /* see msk_store_first_posted() */
     GHashTable *storage_reports; /* (nullable) has the uuids of the hosts that have sent one */
 } MskOlderMonitors;
 

@@ -150,6 +150,7 @@ typedef struct {
     unsigned n_down;       /* these three are of MskHistory.down */
     unsigned n_crashed;
     unsigned n_unlisted;
+    unsigned n_silent;  /* hosts with the finding host_silent, if nothing is known to be down */
     bool lacks_outages; /* the instances of a failed host are not among them */
     unsigned n_left;    /* left down on a living host, and not seen since */
     unsigned n_results[MSK_N_ENTRY_RESULTS];

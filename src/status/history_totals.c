@@ -2,6 +2,7 @@
 
 /* The totals of a history, and the words for its results. */
 
+#include "checks/results.h"
 #include "status/history.h"
 
 static int
@@ -27,12 +28,28 @@ count_crashed(const MskDownList *down)
     return n;
 }
 
+/* That finding stays open once its host is missing, whose instances are then counted as down. */
+static unsigned
+count_silent(const MskHistory *self)
+{
+    bool is_any_down = msk_down_list_count(self->down) + self->down->n_unlisted > 0;
+    unsigned n = 0;
+
+    for (unsigned i = 0; !is_any_down && self->findings != NULL && i < self->findings->len; i++) {
+        const MskFinding *finding = g_ptr_array_index(self->findings, i);
+
+        n += g_str_equal(finding->name, msk_finding_type(MSK_FOUND_HOST_SILENT)->name) ? 1 : 0;
+    }
+    return n;
+}
+
 MskHistoryTotals
 msk_history_totals(const MskHistory *self)
 {
     MskHistoryTotals totals = {.n_down = msk_down_list_count(self->down),
                                .n_crashed = count_crashed(self->down),
-                               .n_unlisted = self->down->n_unlisted};
+                               .n_unlisted = self->down->n_unlisted,
+                               .n_silent = count_silent(self)};
     g_autoptr(GArray) durations = g_array_new(FALSE, FALSE, sizeof(int64_t));
 
     for (unsigned i = 0; i < self->entries->len; i++) {

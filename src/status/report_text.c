@@ -51,8 +51,10 @@ msk_report_count(const MskHistoryEntry *entry)
 char *
 msk_report_down_now(const MskHistoryTotals *totals)
 {
-    g_autofree char *down = msk_down_now_text((MskDownNow){
-        .n_instances = totals->n_down, .n_unlisted = totals->n_unlisted, .n_left = totals->n_left});
+    g_autofree char *down = msk_down_now_text((MskDownNow){.n_instances = totals->n_down,
+                                                           .n_unlisted = totals->n_unlisted,
+                                                           .n_left = totals->n_left,
+                                                           .n_silent = totals->n_silent});
 
     return totals->n_crashed == 0
                ? g_steal_pointer(&down)

@@ -14,6 +14,7 @@
 
 #define FINDINGS_US MSK_SECONDS(5)
 #define DOWN_US     MSK_SECONDS(3)
+#define OUTDATED_US MSK_SECONDS(10) /* between two forecasts, if hosts were added or removed */
 
 /* A listing takes two requests to Nova, which is busy enough when many hosts have failed. */
 #define MAX_NEW_LISTINGS 10u /* in one run; of the old ones, only one is repeated */
@@ -39,6 +40,11 @@ struct MskGauges {
     GMutex lock;               /* protects the listings */
     GHashTable *listings;      /* a host's uuid to its Listing */
     _Atomic bool has_stranded; /* some host has a listing, or may need one */
+
+    /* The number of hosts in segments: */
+    _Atomic int64_t n_hosts_planned; /* when the last forecast began */
+    int64_t n_hosts_seen;            /* at the last run of watch_site() */
+    _Atomic bool is_outdated;
 };
 
 static void
@@ -116,6 +122,34 @@ count_findings(const MskJob *job)
     msk_limit_leave(&self->one_counts);
 }
 
+/* Returns: -1 if the database fails. */
+static int64_t
+count_hosts(MskStore *store)
+{
+    int64_t counts[MSK_N_HOST_STATES] = {0};
+    int64_t n = 0;
+
+    if (msk_store_host_counts(store, counts, NULL) != MSK_STORE_DONE) {
+        return -1;
+    }
+    for (size_t i = 0; i < G_N_ELEMENTS(counts); i++) {
+        n += counts[i];
+    }
+    return n;
+}
+
+/* While a script adds many hosts, the next forecast waits for the last of them. */
+static void
+watch_site(const MskJob *job)
+{
+    MskGauges *self = job->data;
+    int64_t n = count_hosts(job->context->store);
+
+    self->is_outdated = n >= 0 && n == self->n_hosts_seen && n != self->n_hosts_planned;
+    self->n_hosts_seen = n;
+    count_findings(job);
+}
+
 /* A disabled segment is left to the lapses, so that it counts only for as long as it is disabled.
  */
 static GArray *
@@ -183,7 +217,10 @@ make_forecast(const MskJob *job)
 {
     g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
     g_autoptr(GError) error = NULL;
+    MskGauges *self = job->data;
 
+    self->n_hosts_planned = count_hosts(job->context->store);
+    self->is_outdated = false;
     if (msk_survey_load_hosts(survey, job->context, &error) != MSK_STORE_DONE ||
         !msk_survey_read(survey, job->context, &error)) {
         log_warning("The gauges of the forecast are not updated: %s", error->message);
@@ -340,8 +377,9 @@ msk_forecast_start_job(const MskRecoveryContext *context, MskJobs *jobs)
         const char *key;
         int64_t interval_us; /* 0: not needed */
         void (*run)(const MskJob *job);
-    } all[] = {{"forecast", interval_us, make_forecast},
-               {"findings gauges", FINDINGS_US, count_findings},
+    } all[] = {{"forecast", self->is_outdated ? MIN(interval_us, OUTDATED_US) : interval_us,
+                make_forecast},
+               {"findings gauges", FINDINGS_US, watch_site},
                {"stranded hosts", self->has_stranded ? DOWN_US : 0, list_stranded},
                {"instances down", DOWN_US, count_instances}};
 

@@ -142,6 +142,15 @@ msk_survey_load_lapses(MskSurvey *self, const MskRecoveryContext *context, GErro
                          ? GPOINTER_TO_UINT(g_hash_table_lookup(holds, host->segment_uuid))
                          : MSK_REASON_NONE;
     }
+    for (unsigned i = 0; i < overview.troubled->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(overview.troubled, i);
+        MskTarget *host = g_hash_table_lookup(self->by_name, record->host->name);
+
+        if (host != NULL && msk_host_state_is_undecided(record->state) &&
+            record->waits_for != NULL) {
+            host->hold = graver_of(host->hold, MSK_REASON_HELD);
+        }
+    }
     /* The finding of a pause outlasts it until the next check. */
     for (unsigned i = 0; i < findings->len; i++) {
         MskFinding *finding = g_ptr_array_index(findings, i);

@@ -723,6 +723,14 @@ read_clock_offset(World *self, GError **error)
 }
 
 static MskStoreResult
+read_first_posted(World *self, GError **error)
+{
+    MskWallTime first = {0};
+
+    return msk_store_first_posted(self->store, &first, error);
+}
+
+static MskStoreResult
 list_crash_loops(World *self, GError **error)
 {
     g_autoptr(GPtrArray) list = NULL;
@@ -827,6 +835,7 @@ static const struct {
     {"device_check_end", end_device_check},
     {"device_check_forget", forget_device_check},
     {"clock_offset", read_clock_offset},
+    {"first_posted", read_first_posted},
     {"crash_loops", list_crash_loops},
     {"check_in_judge", judge_check_in},
     {"stamps_write", write_stamps},

@@ -306,7 +306,10 @@ msk_store_claim_receipt(MskDb *db, const char *engine_uuid, const MskHost *host,
     }
     request.status = old != NULL ? msk_notification_status_name(old->status) : "new";
     if (uuid == NULL || !begin(db, &request, uuid, &is_ours, error) ||
-        !add_claim(db, &request, uuid, error)) {
+        !add_claim(db, &request, uuid, error) ||
+        (made != NULL &&
+         !msk_db_run(db, "UPDATE masakari_c_claims SET is_own = 1 WHERE notification_uuid = ?",
+                     MSK_DB_ARGS(MSK_DB_T(made)), NULL, error))) {
         return NULL;
     }
     MskClaim *claim = g_ptr_array_steal_index(claims, 0);

@@ -628,6 +628,28 @@ msk_store_clock_offset(MskStore *self, int64_t *ret_ahead_us, GError **error)
     return msk_store_look(self, offset_work, ret_ahead_us, error);
 }
 
+static MskStoreResult
+first_posted_work(MskDb *db, void *data, GError **error)
+{
+    MskWallTime *first = data;
+    g_autoptr(MskDbStatement) row = msk_db_query(
+        db,
+        "SELECT n.created_at FROM notifications n WHERE n.deleted = 0 AND NOT EXISTS (SELECT 1 "
+        "FROM masakari_c_claims c WHERE c.notification_uuid = n.notification_uuid AND c.is_own = "
+        "1) ORDER BY n.id LIMIT 1",
+        MSK_DB_NO_ARGS, error);
+    int found = row != NULL ? msk_db_step(row, error) : -1;
+
+    first->wall_us = found > 0 ? msk_db_time(row, 0) : 0;
+    return found >= 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_first_posted(MskStore *self, MskWallTime *ret, GError **error)
+{
+    return msk_store_read(self, first_posted_work, ret, error);
+}
+
 static void
 free_crash_loop(void *data)
 {

@@ -148,6 +148,11 @@ MskStoreResult msk_store_checker_renew(MskStore *self, const char *machine, int6
 MskStoreResult msk_store_clock_offset(MskStore *self, int64_t *ret_ahead_us,
                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+/** msk_store_first_posted: @ret: (out) when the oldest notification was stored that no engine has
+ *  made itself; 0 if there is none. Returns: DONE. */
+MskStoreResult msk_store_first_posted(MskStore *self, MskWallTime *ret,
+                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 typedef struct {
     char *instance_uuid;
     char *host;

@@ -87,6 +87,20 @@ describe_finding(const MskFinding *finding)
     return self;
 }
 
+/* Returns: (nullable) the first that is about a segment or the whole site. */
+static const MskFinding *
+find_general(const GPtrArray *group)
+{
+    for (unsigned i = 0; i < group->len; i++) {
+        const MskFinding *finding = g_ptr_array_index(group, i);
+
+        if (finding->host == NULL) {
+            return finding;
+        }
+    }
+    return NULL;
+}
+
 /* Returns: (transfer full) "monitor_dead on cmp1, cmp2, cmp3 and 4 more hosts: ...". */
 static char *
 summarize_findings(const GPtrArray *group, const json_t *hosts, bool is_open)
@@ -104,7 +118,12 @@ summarize_findings(const GPtrArray *group, const json_t *hosts, bool is_open)
         g_string_append_printf(text, " and %zu more", n_hosts - MAX_NAMED);
     }
     if (group->len > 1) {
+        const MskFinding *general = is_open ? find_general(group) : NULL;
+
         g_string_append_printf(text, " (%u findings)", group->len);
+        if (general != NULL) {
+            g_string_append_printf(text, ", among them: %s", general->text);
+        }
     } else if (is_open) {
         g_string_append_printf(text, ": %s", first->text);
     } else if (first->object != NULL) {

@@ -189,6 +189,32 @@ test_what_only_the_checks_read(Fixture *self, G_GNUC_UNUSED const void *data)
     g_assert_cmpint(ABS(ahead_us), <, G_TIME_SPAN_SECOND);
 }
 
+static bool
+begin_attempt(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    change->receipt = (MskReceipt){"COMPUTE_HOST", g_strdup("{}"), change->wall};
+    return true;
+}
+
+static void
+test_a_receipt_was_not_posted(Fixture *self, G_GNUC_UNUSED const void *data)
+{
+    g_autoptr(MskSegment) segment = make_segment(self->store, "rack");
+    g_autoptr(MskHost) host = make_host(self->store, segment->uuid, "cmp1");
+    g_auto(MskRecordChanged) changed = {0};
+    MskWallTime first = {1};
+
+    ASSERT_DONE(msk_store_record_change(self->store, &(MskClaimRef){.engine_uuid = ENGINE},
+                                        &(MskRecordScope){.host_uuid = host->uuid}, begin_attempt,
+                                        NULL, &changed, error));
+    g_assert_nonnull(changed.claim);
+    ASSERT_DONE(msk_store_first_posted(self->store, &first, error));
+    g_assert_cmpint(first.wall_us, ==, 0);
+    g_assert_cmpint(post_vm(self->store, "cmp1", "1", g_get_real_time(), NULL), ==, MSK_STORE_DONE);
+    ASSERT_DONE(msk_store_first_posted(self->store, &first, error));
+    g_assert_cmpint(first.wall_us, >, 0);
+}
+
 #define ADD(name, test) g_test_add("/findings/" name, Fixture, NULL, set_up, test, tear_down)
 
 int
@@ -200,6 +226,7 @@ main(int argc, char **argv)
     ADD("acknowledged", test_an_acknowledged_finding_is_not_announced);
     ADD("acknowledgement-expires", test_an_acknowledgement_expires);
     ADD("leader", test_the_oldest_running_checker_leads);
+    ADD("receipt", test_a_receipt_was_not_posted);
     ADD("only-checks", test_what_only_the_checks_read);
     return g_test_run();
 }

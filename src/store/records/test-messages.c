@@ -334,6 +334,23 @@ test_findings_of_one_name_share_a_message(void)
 }
 
 static void
+test_hosts_do_not_hide_a_finding_about_all(void)
+{
+    Fixture fixture;
+    g_auto(MskFindingChanges) changes = {msk_findings_new(), msk_findings_new()};
+
+    setup(&fixture);
+    (void) add_finding(changes.opened, "hold_forgotten", "cmp3");
+    (void) add_finding(changes.opened, "hold_forgotten", NULL);
+    ASSERT_DONE(msk_store_write(fixture.store, queue_work, &changes, error));
+    json_auto_t *opened = take(&fixture, "hold_forgotten", NULL);
+
+    g_assert_cmpstr(text_at(opened, "summary"), ==,
+                    "hold_forgotten on cmp3 (2 findings), among them: it is broken");
+    fixture_clear(&fixture);
+}
+
+static void
 test_any_text_makes_a_summary_of_one_line(void)
 {
     Fixture fixture;
@@ -367,5 +384,6 @@ main(int argc, char **argv)
                     test_findings_of_one_name_share_a_message);
     g_test_add_func("/messages/any_text_makes_a_summary_of_one_line",
                     test_any_text_makes_a_summary_of_one_line);
+    g_test_add_func("/messages/finding-about-all", test_hosts_do_not_hide_a_finding_about_all);
     return g_test_run();
 }

@@ -144,6 +144,29 @@ def test_mistakes_in_an_acknowledgement(site):
     assert sql(site, "SELECT * FROM masakari_c_acknowledgements") == []
 
 
+def test_doctor_trusts_its_own_query_and_names_what_stays_down(site):
+    with Machine() as first, Machine() as second:
+        agents = Agents(site.services.dir / "agents")
+        site.engine()  # without the devices, so it verifies none
+        site.services.options["fencing"].update(
+            agents_dir=agents.dir, check_interval=3600, devices_file=write_devices(
+                site.services.dir / "fencing.conf",
+                {"cmp1": agents.device(first), "cmp2": agents.device(second)}))
+        for host in HOSTS:
+            check_in(site.services, host)
+        status, lines = examine(site)
+        assert status == 1, lines
+        one(lines, "WARNING", "monitors", "a host that freezes", "fence_silent_hosts = true")
+        one(lines, "OK", "protection", "all 1 instances", "loses its power")
+
+
+def test_protection_is_not_ok_while_an_instance_may_be_down(site):
+    watch(site.services, *HOSTS)
+    site.engine()
+    site.nova.kill_host("cmp1", ago_s=90)
+    one(examine(site)[1], "SKIPPED", "protection", "some are down now, or may be")
+
+
 def test_devices_that_are_mixed_up(site):
     with Machine() as first, Machine() as second:
         agents = Agents(site.services.dir / "agents")

@@ -183,6 +183,34 @@ def test_instances_of_a_host_that_waits_are_counted_alike():
         assert "1 failure, 1 needs you" in screen(site, "report", "--format", "text")
 
 
+def test_a_host_that_waits_at_a_gate_is_not_protected():
+    with paused_failure() as site:
+        site.engines[0].kill()  # its row stays
+        done(site.services, "recovery resume")
+        sql(site, "UPDATE masakari_c_engines SET lease_until = 4000000000000000")
+        sql(site, "UPDATE masakari_c_host_states SET state = 'fencing', waits_for = 'fencing',"
+                  " wait_reason = 'it has power' WHERE absence <> 'none'")
+        assert reasons(site, "instances")["web"] == "held"
+
+
+def test_report_does_not_reassure_while_a_host_is_silent():
+    with rack() as site:
+        open_finding(site, "host_silent", "none", "cmp1")
+        assert "without a heartbeat may be down" in screen(site, "report", "--format", "text")
+
+
+@pytest.mark.full
+def test_the_gauge_follows_a_new_host():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        site.services.options["metrics"] = {"engine_port": free_port()}
+        nova.boot("cmp3", "new")
+        site.engine()
+        wait_for_gauge(site, "masakari_instances_unprotected", {"no_segment": 1})
+        done(site.services, "host add cmp3")
+        wait_for_gauge(site, "masakari_instances_unprotected", {})
+
+
 @pytest.mark.full
 def test_the_count_follows_an_evacuation():
     with paused_failure() as site:

@@ -1,5 +1,7 @@
 -- SPDX-License-Identifier: Apache-2.0
 -- Not recorded, adds masakari_c_findings
+-- is_own: an engine has made the notification, and nobody has posted it.
+ALTER TABLE masakari_c_claims ADD COLUMN IF NOT EXISTS is_own INTEGER NOT NULL DEFAULT 0;
 CREATE TABLE IF NOT EXISTS masakari_c_checkers (
     id VARCHAR(64) NOT NULL,
     machine TEXT CHARACTER SET utf8mb4 NOT NULL,
