@@ -13,22 +13,25 @@ import subprocess
 import sys
 import time
 from functools import partial
-from typing import Iterator
+from typing import Any, Iterator
 
 import report
 from kit.host import BUILD, KitError, wait_until
+from kit.product.recovery_site import Reports
+from kit.services import Rest
 from kit.upgrades import released
 from large_cloud import LargeCloud, Size, engines_of, first_request_ms
 from usage import cpu_s
 
-BEFORE = "975229a6e6438f2a53a55d13a092f9292a1cccf9"
+BEFORE = released.FOURTH
 BINARY_LOG = ["--log-bin=binlog", "--binlog-format=ROW", "--server-id=1"]
 WATCH_S, SAMPLES = 60, 15
 FIRST_CRASHED = 2  # the history is made on the hosts before it
 LATENCY_ROWS = [("first request for a crash: median (ms)", ""), ("the slowest", ""),
                 ("the same while an outage begins on all hosts", "no slower"), ("the slowest", ""),
                 ("the same while that outage lasts", "no slower"), ("the slowest", ""),
-                ("posts that had to be repeated", "")]
+                ("posts of the monitors that were repeated", ""),
+                ("connections of this measurement that were refused", "")]
 
 
 @contextlib.contextmanager
@@ -43,6 +46,22 @@ def monitors_of(cloud: LargeCloud, posts: str) -> Iterator[subprocess.Popen[str]
             yield process
         finally:
             process.kill()
+
+
+class PatientRest(Rest):
+    """An API that has no connection to spare closes a new one, and a monitor then tries again after
+    0.2 s. That time counts towards the latency."""
+
+    n_refused = 0
+
+    def call(self, *args: Any, **kwargs: Any) -> Any:
+        for _ in range(100):
+            try:
+                return super().call(*args, **kwargs)
+            except (ConnectionResetError, BrokenPipeError):
+                self.n_refused += 1
+                time.sleep(0.2)
+        raise KitError("the API closes every new connection")
 
 
 def counters(cloud: LargeCloud, engine: int) -> list[float]:
@@ -87,6 +106,8 @@ def crashes_ms(cloud: LargeCloud, series: int) -> list[float]:
 
 def latencies(cloud: LargeCloud, monitors: subprocess.Popen[str]) -> list[float]:
     """The values of LATENCY_ROWS. It ends the monitors."""
+    rest = PatientRest(cloud.services.port)
+    cloud.reports = Reports(rest)
     found = [crashes_ms(cloud, 0)]
     monitors.send_signal(signal.SIGUSR1)
     found.append(crashes_ms(cloud, 1))
@@ -98,7 +119,7 @@ def latencies(cloud: LargeCloud, monitors: subprocess.Popen[str]) -> list[float]
     found.append(crashes_ms(cloud, 2))
     monitors.terminate()
     return [*(value for taken in found for value in (statistics.median(taken), max(taken))),
-            float(monitors.communicate()[0])]
+            float(monitors.communicate()[0]), rest.n_refused]
 
 
 def rows_of(clouds: list[LargeCloud]) -> Iterator[list[str]]:
