@@ -171,6 +171,27 @@ tell_certificates(const Subject *self)
     }
 }
 
+/* Returns: (transfer full) the machine whose monitors count under the name of a foreign one. */
+static char *
+find_holder(const Subject *self)
+{
+    const GPtrArray *senders = self->watch->senders.senders;
+
+    for (unsigned i = 0; i < senders->len; i++) {
+        const MskSender *other = g_ptr_array_index(senders, i);
+        const MskCheckIn *check_in = other->check_in;
+
+        if (!other->is_foreign &&
+            (other->host_uuid != NULL
+                 ? g_strcmp0(other->host_uuid, self->sender->host_uuid) == 0
+                 : g_str_equal(check_in->hostname, self->sender->check_in->hostname))) {
+            return msk_quoted(check_in->machine_name != NULL ? check_in->machine_name
+                                                             : check_in->machine);
+        }
+    }
+    return g_strdup("another one");
+}
+
 static void
 tell_name(const Subject *self)
 {
@@ -182,18 +203,20 @@ tell_name(const Subject *self)
         g_autofree char *machine =
             msk_quoted(check_in->machine_name != NULL ? check_in->machine_name : check_in->machine);
         g_autofree char *object = g_strdup_printf("%s on %s", self->kind, machine);
-        g_autofree char *remedy = g_strdup_printf(
-            "correct [DEFAULT] hostname on %s, and restart its monitors; if that machine has "
-            "replaced the host, run: masakari-manage monitor forget " MSK_HOST,
-            machine);
+        g_autofree char *holder = find_holder(self);
+        g_autofree char *remedy =
+            g_strdup_printf("check [DEFAULT] hostname on %s and on %s, and restart the monitors "
+                            "where it is wrong; if %s has "
+                            "replaced the host, run: masakari-manage monitor forget " MSK_HOST,
+                            machine, holder, machine);
 
         found.kind = MSK_FOUND_MONITOR_DUPLICATED;
         found.host = host != NULL ? host->host : NULL;
         found.object = object;
         msk_found(self->findings, &found, remedy,
                   "the %s of a second machine, %s, uses the name " MSK_HOST
-                  ", so its notifications are refused",
-                  self->title, machine);
+                  ", which the machine %s holds, so its notifications are refused",
+                  self->title, machine, holder);
     } else if (msk_sender_is_misnamed(self->sender)) {
         g_autofree char *sender =
             msk_quoted(check_in->machine_name != NULL ? check_in->machine_name : check_in->machine);

@@ -104,6 +104,19 @@ msk_sender_is_rival(const MskNameClaim *claim, const MskSenderRow *row)
     return true;
 }
 
+/* After a copied configuration file, the machine that comes first may be the wrong one. */
+static bool
+has_better_title(const MskNameClaim *claim, const MskSenderRow *rival)
+{
+    const MskCheckIn *check_in = claim->check_in;
+    int by_option = (int) msk_host_name_match(check_in->hostname, claim->host_name) -
+                    (int) msk_host_name_match(rival->hostname, claim->host_name);
+    int by_kernel = (int) msk_host_name_equal(check_in->machine_name, claim->host_name) -
+                    (int) msk_host_name_equal(rival->machine_name, claim->host_name);
+
+    return by_option >= 0 && by_kernel >= 0 && by_option + by_kernel > 0;
+}
+
 static bool
 yields(const MskNameClaim *claim, const MskSenderRow *rival, MskRecordTime sender_since)
 {
@@ -112,8 +125,7 @@ yields(const MskNameClaim *claim, const MskSenderRow *rival, MskRecordTime sende
     bool was_replaced = is_stopped && g_str_equal(rival->boot, claim->check_in->boot) &&
                         msk_age_us(sender_since, rival->seen_at) <= LONGEST_DELAY_US;
 
-    if (msk_host_name_match(claim->check_in->hostname, claim->host_name) >
-        msk_host_name_match(rival->hostname, claim->host_name)) {
+    if (has_better_title(claim, rival)) {
         return true;
     }
     return !claim->is_host_missing &&

@@ -5,7 +5,7 @@
  * sender_rules: whether a check-in is new, and whether its machine is the host that it names.
  *
  * The first machine that uses a host's name is that host. Another machine takes over
- *   - if its name fits the host more closely, or
+ *   - if its kernel's host name or its configured one fits the host better, and neither worse, or
  *   - if the host's record is alive or returning, all monitors of the first machine are silent or
  *     stopped, and the two machines have not checked in at the same time.
  * So a reinstalled host takes over, and a copied `hostname =` line does not, however long the host

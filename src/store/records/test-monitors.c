@@ -436,6 +436,23 @@ test_copied_name(Site *self, G_GNUC_UNUSED const void *data)
 }
 
 static void
+test_kernel_name(Site *self, G_GNUC_UNUSED const void *data)
+{
+    g_autoptr(MskCheckIn) copy = monitor(INSTANCES, "cmp1", "b");
+    g_autoptr(MskCheckIn) own = monitor(INSTANCES, "cmp1", "a");
+    g_autoptr(MskCheckIn) clone = monitor(INSTANCES, "cmp1", "c");
+
+    copy->machine_name = g_strdup("cmp3");
+    own->machine_name = g_strdup("cmp1.example.org");
+    clone->machine_name = g_strdup("cmp1");
+    g_assert_false(is_foreign(self, copy));
+    g_assert_false(is_foreign(self, own));
+    g_assert_true(is_foreign(self, copy));
+    g_assert_true(is_foreign(self, clone));
+    g_assert_false(is_foreign(self, own));
+}
+
+static void
 test_reinstalled(Site *self, G_GNUC_UNUSED const void *data)
 {
     g_autoptr(MskCheckIn) before = monitor(INSTANCES, "cmp1", "a");
@@ -700,6 +717,7 @@ main(int argc, char **argv)
     ADD("known-senders", test_known_senders);
     ADD("names", test_names);
     ADD("a-copied-name-counts-for-nothing", test_copied_name);
+    ADD("the-machine-with-that-kernel-name-wins", test_kernel_name);
     ADD("a-reinstalled-host-takes-over", test_reinstalled);
     ADD("containers-and-closer-names", test_containers_and_closer_names);
     ADD("expiry", test_expiry);

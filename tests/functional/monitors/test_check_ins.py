@@ -167,6 +167,10 @@ def test_nothing_counts_from_a_second_machine_with_the_name(it):
         "hostname": "h1", "storages": []}})[0] == 400
     assert rows(it, "SELECT * FROM masakari_c_storage_reports") == []
     assert notify(it, "h1", "instancemonitor a 1") == 202
+    said = subprocess.run([program("masakari-status"), "--config-file", it.services.config_file(),
+                           "doctor"], capture_output=True, text=True, timeout=60,
+                          check=False).stdout
+    assert "which the machine a holds" in " ".join(said.split())
 
 
 def test_a_probe_of_an_unknown_kind_fails_the_check(it):
