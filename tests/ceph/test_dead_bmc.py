@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The blocklist as the second fencing level of both Pacemaker and the engine, with Nova."""
+import signal
+
 import pytest
 
 from kit.host import wait_until
@@ -46,7 +48,9 @@ def test_a_host_is_cut_off_with_its_bmc_dead_and_comes_back():
         writer = guest.disk.writer()
         cluster.power.order = "refuse"
         # The relays to the control plane do not depend on the link.
+        host_monitor = chain.monitoring.monitors["cmp3"]
         with chain.hosts["cmp3"].frozen("instancemonitor"):
+            host_monitor.hang()
             with chain.hosts["cmp3"].frozen("nova-compute"):
                 chain.engine.stop()
                 cluster.cut("cmp3")
@@ -56,6 +60,7 @@ def test_a_host_is_cut_off_with_its_bmc_dead_and_comes_back():
                 chain.wait_state("cmp3", "down")
             cluster.programs["corosync cmp3"].hang()  # a Pacemaker that was fenced would panic
             cluster.join("cmp3")
+            host_monitor.signal(signal.SIGCONT)
         wait_for(lambda: "old QEMU process" in site.status("hosts"), "the stale instance")
         assert "cmp3" in guest.hosts() and is_blocked()
         assert "blocklist" in site.manage("host", "return", "cmp3").stderr
