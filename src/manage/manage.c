@@ -199,7 +199,7 @@ static const MskCommand commands[] = {
      .summary = "Accept the findings of one name for a while",
      .help = "They are still shown, but raise no alert and do not count for the exit status of "
              "doctor. The protection that they break stays lapsed.",
-     .example = "device_unreachable --host cmp3 --reason 'new BMC ordered' --for 7d",
+     .example = "host_down --reason repair --for 7d",
      .run = msk_manage_finding_acknowledge},
     {.name = "finding unacknowledge",
      .arguments = {"NAME"},
