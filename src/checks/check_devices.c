@@ -6,7 +6,7 @@
 
 #include "checks/checks.h"
 #include "fence/agent_options.h"
-#include "fence/fence_agent.h"
+#include "fence/device_check.h"
 #include "fence/fence_survey.h"
 
 #include <string.h>

@@ -47,3 +47,44 @@ msk_fence_count_invalid_file(bool is_invalid)
 {
     msk_metric_set(&msk_fence_metrics[FILE_INVALID], is_invalid ? 1 : 0, NULL, NULL);
 }
+
+MskFenceResult
+msk_fence_device_query(const MskFenceDevice *device, const char *host, const char *agents_dir,
+                       int cancel_fd, char **ret_failure)
+{
+    MskFenceAgentRun run = {.directory = agents_dir,
+                            .device = device,
+                            .verb = MSK_FENCE_VERB_STATUS,
+                            .cancel_fd = cancel_fd};
+    g_autofree char *said = NULL;
+    MskFenceResult result = msk_fence_agent_run(&run, &said);
+
+    if (result == MSK_FENCE_ERROR) {
+        g_autofree char *metadata = NULL;
+
+        run.verb = MSK_FENCE_VERB_METADATA;
+        if (msk_fence_agent_run(&run, &metadata) == MSK_FENCE_NO_STATUS) {
+            return MSK_FENCE_NO_STATUS; /* fence_kdump's monitor action would check this machine
+                                           instead */
+        }
+    }
+    if (result == MSK_FENCE_DONE || result == MSK_FENCE_IS_OFF) {
+        return result;
+    }
+    g_autofree char *name = msk_fence_device_name(device);
+
+    *ret_failure = g_strdup_printf("%s, a fence device of host %s, %s%s%s", name, host,
+                                   result == MSK_FENCE_TIMEOUT ? "does not answer" : "fails",
+                                   *said != '\0' ? ": " : "", said);
+    return result;
+}
+
+char *
+msk_fence_device_check(const MskFenceDevice *device, const char *host, const char *agents_dir,
+                       int cancel_fd)
+{
+    char *failure = NULL;
+
+    (void) msk_fence_device_query(device, host, agents_dir, cancel_fd, &failure); /* on or off */
+    return failure;
+}

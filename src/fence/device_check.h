@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* device_check: the option and the metrics of the periodic check of fence devices, which is in
- * engine/failure/device_watch.h. */
+/* device_check: the check of one fence device, which switches nothing; and the option and the
+ * metrics of the periodic check in engine/failure/device_watch.h. */
 
 #include "base/metrics.h"
 #include "config/config.h"
+#include "fence/fence_agent.h"
 
 /* The host monitor has this metric too, for Pacemaker's devices. One alert rule covers both. */
 #define MSK_FENCE_DEVICES_METRIC                                                                   \
@@ -23,3 +24,18 @@ void msk_fence_checker_add_options(MskConfigSchema *schema);
 
 void msk_fence_count_devices(unsigned n_ok, unsigned n_failed);
 void msk_fence_count_invalid_file(bool is_invalid);
+
+/**
+ * msk_fence_device_check: runs the agent's status action. An agent without one passes if it runs.
+ * Blocks.
+ * @cancel_fd: as in MskFenceAgentRun.
+ *
+ * Returns: (transfer full) (nullable) what is wrong, without secrets; NULL if the device works.
+ */
+char *msk_fence_device_check(const MskFenceDevice *device, const char *host, const char *agents_dir,
+                             int cancel_fd);
+
+/** msk_fence_device_query: the same, with the answer.
+ *  @ret_failure: (out) (transfer full) set with ERROR and TIMEOUT. */
+MskFenceResult msk_fence_device_query(const MskFenceDevice *device, const char *host,
+                                      const char *agents_dir, int cancel_fd, char **ret_failure);

@@ -58,18 +58,3 @@ typedef struct {
  * @ret_output: (out) (transfer full) the masked end of what it wrote, or why it could not be run.
  */
 MskFenceResult msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_output);
-
-/**
- * msk_fence_device_check: runs the agent's status action. An agent without one passes if it runs.
- * Blocks.
- * @cancel_fd: as in MskFenceAgentRun.
- *
- * Returns: (transfer full) (nullable) what is wrong, without secrets; NULL if the device works.
- */
-char *msk_fence_device_check(const MskFenceDevice *device, const char *host, const char *agents_dir,
-                             int cancel_fd);
-
-/** msk_fence_device_query: the same, with the answer.
- *  @ret_failure: (out) (transfer full) set with ERROR and TIMEOUT. */
-MskFenceResult msk_fence_device_query(const MskFenceDevice *device, const char *host,
-                                      const char *agents_dir, int cancel_fd, char **ret_failure);

@@ -226,7 +226,7 @@ bool
 msk_recovery_store_again(MskRecovery *self, MskStoreResult result, GError **error)
 {
     msk_outage_log_add(self->context->outages, result, *error);
-    if (msk_store_is_refusal(*error)) {
+    if (*error != NULL && msk_store_is_refusal(*error)) {
         g_mutex_lock(&self->lock);
         self->refusal = self->refusal != NULL ? self->refusal : g_strdup((*error)->message);
         g_mutex_unlock(&self->lock);

@@ -348,7 +348,9 @@ forget_stop(MskRecordChange *change, void *data)
         record->since.us != read->since.us) {
         return false;
     }
-    record->died_at = msk_crash_was_left(record) ? (MskWallTime){0} : record->died_at;
+    if (msk_crash_was_left(record)) {
+        record->died_at = (MskWallTime){0};
+    }
     record->stopped_at = (MskWallTime){0};
     record->restart.own_stop = MSK_OWN_STOP_NONE;
     record->is_given_up =

@@ -95,13 +95,13 @@ bool msk_notifier_outdate(MskNotifier *self, const char *subject,
 /**
  * msk_notifier_request: sends the API one request for @path, such as "/segments".
  * @body: (nullable) JSON for a POST; NULL for a GET.
- * @done: as in http_client.h; not called after msk_notifier_free().
+ * @on_answer: as in http_client.h; not called after msk_notifier_free().
  *
  * Returns: (nullable) as msk_http_client_send_async(); NULL if no endpoint or token is available
  *   yet.
  */
 MskHttpCall *msk_notifier_request(MskNotifier *self, const char *path, const char *body,
-                                  MskHttpDone done, void *data);
+                                  MskHttpDone on_answer, void *data);
 
 /** msk_notifier_renew_token: the API has answered such a request with 401. */
 void msk_notifier_renew_token(MskNotifier *self);

@@ -97,7 +97,7 @@ turn_in_line(const MskQueuedMessage *line, size_t n_messages, MskRecordTime now)
         return (MskMessageTurn){0};
     }
     if (msk_age_us(first->tried_at, now) < FRESH_FAILURE_US) {
-        return is_compared ? (MskMessageTurn){0} : (MskMessageTurn){other->id, first->id};
+        return (MskMessageTurn){is_compared ? 0 : other->id, is_compared ? 0 : first->id};
     }
     /* A new message does not wait for the end of a long pause. */
     return (MskMessageTurn){.id = has_newcomer ? first->id : 0};
