@@ -139,10 +139,10 @@ class BmcChain(Chain):
         """The time.time() of each host's last check-in."""
         return {name: at / 1e6 for name, at in self._rows(CHECK_INS)}
 
-    def wait_armed(self) -> None:
-        """Waits until every host has a verified device, gives a new heartbeat and a new check-in,
-        and is in service."""
-        began = time.time()
+    def wait_armed(self, since: float | None = None) -> None:
+        """Waits until every host has a verified device, gives a heartbeat and a check-in after
+        that time.time() or from now on, and is in service."""
+        began = since or time.time()
 
         def new(times: dict[str, float]) -> set[str]:
             return {name for name, at in times.items() if at > began}
