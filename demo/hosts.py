@@ -70,6 +70,7 @@ class Hosts(HostMonitoring):
         self.services = Services(cluster.switch.dir, host=cluster.switch)
         self.services.rest = Rest(self.services.port, cluster.switch, address=CONTROL)
         options = self.services.options
+        del options["checks"]  # the engine checks the deployment, as it does by default
         options["DEFAULT"].update(host="control", masakari_api_listen=CONTROL, debug="false")
         options["libvirt"] = {"call_timeout": 3, "host_uris": ",".join(
             f"{name}:qemu+tcp://{cluster.address(name)}/system" for name in NAMES)}

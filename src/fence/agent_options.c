@@ -106,8 +106,8 @@ msk_agent_options_find_mistake(MskAgentOptions *self, const MskFenceDevice *devi
         if (g_hash_table_size(known) > 0 && !g_hash_table_contains(known, plain) &&
             !is_pacemakers) {
             return g_strdup_printf("%s, a fence device of host %s, has the option '%s', which that "
-                                   "agent ignores; '%s -o metadata' lists its options, beside "
-                                   "which there are agent, level and timeout",
+                                   "agent ignores; '%s -o metadata' lists its options, and "
+                                   "masakari-c adds agent, level and timeout",
                                    device->agent, host, name, device->agent);
         }
     }

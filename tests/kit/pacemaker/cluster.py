@@ -100,6 +100,8 @@ if action == "metadata":
  default="off"/><shortdesc lang="en">action</shortdesc></parameter>
 <parameter name="port" unique="0" required="1"><getopt mixed="-n"/><content type="string"/>
 <shortdesc lang="en">host</shortdesc></parameter>
+<parameter name="plug" unique="0" required="0"><getopt mixed="-n"/><content type="string"/>
+<shortdesc lang="en">the same</shortdesc></parameter>
 </parameters>
 <actions><action name="on" automatic="0"/><action name="off"/><action name="reboot"/>
 <action name="status"/><action name="list"/><action name="monitor"/><action name="metadata"/>
