@@ -41,7 +41,7 @@ def is_taken_back(site, segment):
 def fixture_site(cloud):
     site = cloud_site(cloud)
     site.agents = Agents(site.services.dir / "agents")
-    site.services.options["fencing"] = {"agents_dir": site.agents.dir}
+    site.services.options["fencing"] |= {"agents_dir": site.agents.dir}
     site.services.options["host_failure"].update(auto_return=True, auto_return_after=0)
     with site:
         site.engine()

@@ -29,7 +29,7 @@ def site_of(nova, *hosts, fenced=(), **devices):
         options = site.services.options
         agents = Agents(site.services.dir / "agents")
         devices |= {name: agents.device(machines.enter_context(Machine())) for name in fenced}
-        options["fencing"] = {"agents_dir": agents.dir, "devices_file": write_devices(
+        options["fencing"] |= {"agents_dir": agents.dir, "devices_file": write_devices(
             site.services.dir / "fencing.conf", devices)}
         site.segment = site.segment_of("auto", *hosts, name="rack 1")
         site.agents = agents

@@ -91,7 +91,7 @@ def test_a_page_tells_what_happened(browser, tmp_path):
         devices = site.services.dir / "fencing.conf"
         devices.write_text("[cmp3]\nagent = fence_missing\n")
         devices.chmod(0o600)
-        site.services.options["fencing"] = {"devices_file": devices}
+        site.services.options["fencing"] |= {"devices_file": devices}
         site.services.options["host_failure"]["hold_timeout"] = 2
         site.segment_of("auto", *hosts)
         nova.hosts["cmp3"].enabled = False  # so that it is empty when it fails

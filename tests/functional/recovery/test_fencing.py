@@ -30,7 +30,7 @@ def test_a_file_that_cannot_be_trusted_or_used_stops_it(text, mode, status, word
         devices = services.dir / "fencing.conf"
         devices.write_text(text)
         devices.chmod(mode)
-        services.options["fencing"] = {"devices_file": devices}
+        services.options["fencing"] |= {"devices_file": devices}
         process = services.start("masakari-engine", ready=False)
         assert process.popen.wait(60) == status
         log = process.log.read_text()
@@ -44,7 +44,7 @@ def test_a_good_file_is_taken():
         devices = services.dir / "fencing.conf"
         devices.write_text(GOOD)
         devices.chmod(0o600)
-        services.options["fencing"] = {"devices_file": devices}
+        services.options["fencing"] |= {"devices_file": devices}
         engine = services.engine()
         assert engine.stop() == 0
         assert "geheim" not in engine.log.read_text()
@@ -70,7 +70,7 @@ class FencedSite(Site):
     def __init__(self, nova, **options):
         super().__init__(nova)
         self.agents = Agents(self.services.dir / "agents")
-        self.services.options["fencing"] = {"agents_dir": self.agents.dir}
+        self.services.options["fencing"] |= {"agents_dir": self.agents.dir}
         self.services.options["host_failure"].update(options)
 
     def devices(self, **devices):

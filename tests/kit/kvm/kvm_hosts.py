@@ -83,7 +83,7 @@ class KvmHosts:
         options["libvirt"] = {"call_timeout": 3, "host_uris": ",".join(
             f"{name}:{self._uri(name)}" for name in self.names)}
         options["DEFAULT"]["process_unfinished_notifications_interval"] = 1
-        options["fencing"] = {"agents_dir": self.agents.dir}
+        options["fencing"] |= {"agents_dir": self.agents.dir}
         for name in self.names:
             self.boot(name)
         self.services.db_sync()

@@ -168,7 +168,7 @@ def check_every_state(site: Upgrade) -> None:
     with Machine() as machine:
         services.options["DEFAULT"].update(wait_period_after_power_off=1,
                                            wait_period_after_power_on=1)
-        services.options["fencing"] = {"agents_dir": agents.dir, "devices_file": write_devices(
+        services.options["fencing"] |= {"agents_dir": agents.dir, "devices_file": write_devices(
             services.dir / "fencing.conf", {"fencing": agents.device(machine)})}
         agents.order("refuse")
         engine = site.engine(build=site.release)
