@@ -49,6 +49,18 @@ has_clock_moved(int64_t before_us, int64_t after_us)
            (ABS(before_us) > CLOCK_LIMIT_US) != (ABS(after_us) > CLOCK_LIMIT_US);
 }
 
+/* Boot IDs have no order. One that was never seen is told by the sender's clock. */
+static bool
+is_of_an_earlier_boot(const MskSenderRow *last, const MskCheckIn *check_in, int64_t clock_offset_us,
+                      MskRecordTime now)
+{
+    int64_t delay_us = last->clock_offset_us - clock_offset_us;
+
+    return g_str_equal(last->previous_boot, check_in->boot) ||
+           (check_in->clock.wall_us != 0 &&
+            delay_us > msk_age_us(last->boot_seen_at, now) + CLOCK_STEP_US);
+}
+
 MskCheckInEffect
 msk_sender_effect(const MskSenderRow *last, const MskCheckIn *check_in, int64_t clock_offset_us,
                   MskRecordTime now)
@@ -57,7 +69,7 @@ msk_sender_effect(const MskSenderRow *last, const MskCheckIn *check_in, int64_t 
         return MSK_CHECK_IN_STORED;
     }
     if (!g_str_equal(last->boot, check_in->boot)) {
-        return g_str_equal(last->previous_boot, check_in->boot) &&
+        return is_of_an_earlier_boot(last, check_in, clock_offset_us, now) &&
                        msk_age_us(last->boot_seen_at, now) <= LONGEST_DELAY_US
                    ? MSK_CHECK_IN_LATE
                    : MSK_CHECK_IN_STORED;

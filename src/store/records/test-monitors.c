@@ -243,6 +243,9 @@ test_late(Site *self, G_GNUC_UNUSED const void *data)
     newer->counter = 0;
     g_assert_cmpint(send(self, newer), ==, MSK_CHECK_IN_STORED);
     g_assert_cmpint(send(self, older), ==, MSK_CHECK_IN_LATE);
+    set_boot(older, "never seen");
+    older->clock.wall_us = g_get_real_time() - SECONDS(100);
+    g_assert_cmpint(send(self, older), ==, MSK_CHECK_IN_LATE);
     g_assert_false(lacks_storage(self));
     pass(self, 600);
     g_assert_cmpint(send(self, older), ==, MSK_CHECK_IN_STORED); /* a clone, not a delay */
