@@ -239,14 +239,17 @@ groups:
       # ---- the services themselves
       - alert: MasakariNoEngine
         # Only engines export the queue and the findings, so most other rules are silent then.
-        expr: absent(masakari_engine_lease_end_seconds)
+        # An engine whose lease has not changed in two minutes cannot write to the database.
+        expr: >-
+          absent(masakari_engine_lease_end_seconds
+            unless masakari_engine_lease_end_seconds == masakari_engine_lease_end_seconds offset 2m)
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: No masakari-engine runs, or Prometheus reaches none
+          summary: No masakari-engine runs and reaches its database, or Prometheus reaches none
           description: >-
-            Failed hosts and instances are not recovered, and no finding is updated, until one runs
-            again.
+            Failed hosts and instances are not recovered, and no finding is updated. Check the
+            engines and the database.
           runbook_url: >-
             {{ or $externalLabels.masakari_docs "docs" }}/operate/runbooks.md#the-engine-or-the-database-is-down
       - alert: MasakariNotificationsWait
