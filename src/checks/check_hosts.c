@@ -7,6 +7,7 @@
 #include "checks/host_advice.h"
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"
+#include "engine/settings/time_limits.h"
 #include "store/records/messages.h"
 #include "store/records/pauses.h"
 #include "store/records/storage_reports.h"
@@ -108,16 +109,26 @@ judge_pause(const MskPause *pause, MskWallTime now, GPtrArray *findings)
     }
 }
 
+/* The engine fences a silent host after a minute of silence, and needs nobody for that. */
+static bool
+is_about_to_be_fenced(const MskHostRecord *record, const MskCheckRun *run)
+{
+    return run->engine != NULL && run->engine->host.fences_silent_hosts &&
+           record->evidence.is_unreported && msk_host_state_is_undecided(record->state) &&
+           msk_age_us(record->evidence.missing_since, run->facts.overview->now) < MSK_NOVA_DOWN_US;
+}
+
 static void
-judge_record(const MskHostRecord *record, const MskHostOverview *overview, GPtrArray *findings)
+judge_record(const MskHostRecord *record, const MskCheckRun *run, GPtrArray *findings)
 {
     const MskHost *host = record->host;
-    g_auto(MskHostAdvice) advice = msk_host_advise(record, overview->pauses);
+    g_auto(MskHostAdvice) advice = msk_host_advise(record, run->facts.overview->pauses);
     g_autofree char *remedy = msk_host_advice_remedy(&advice);
 
-    if (advice.instances_wait) {
+    if (advice.instances_wait && !is_about_to_be_fenced(record, run)) {
         msk_found(findings, MSK_AS(MSK_FOUND_RECOVERY_HELD, .host = host), remedy,
-                  "the recovery of host %s is held: %s", host->name, advice.waits_for);
+                  "the recovery of host %s is held, and waits for: %s", host->name,
+                  advice.waits_for);
     } else if (record->wish.maintenance && record->state != MSK_HOST_DOWN &&
                !msk_host_is_alive(record)) {
         msk_found(findings,
@@ -138,7 +149,7 @@ msk_judge_holds(MskCheck *self, const GPtrArray *records)
         judge_pause(g_ptr_array_index(overview->pauses, i), overview->wall, self->findings);
     }
     for (unsigned i = 0; i < overview->troubled->len; i++) {
-        judge_record(g_ptr_array_index(overview->troubled, i), overview, self->findings);
+        judge_record(g_ptr_array_index(overview->troubled, i), self->run, self->findings);
     }
     for (unsigned i = 0; i < records->len; i++) {
         const MskHostRecord *record = g_ptr_array_index(records, i);
@@ -237,10 +248,10 @@ msk_check_crash_loops(MskCheck *self)
     }
     for (unsigned i = 0; i < loops->len; i++) {
         const MskCrashLoop *loop = g_ptr_array_index(loops, i);
-        g_autofree char *remedy =
-            g_strconcat("read its QEMU log on that host; to end the restarts, stop it, or run: "
-                        "masakari-manage instance give-up ",
-                        loop->instance_uuid, NULL);
+        g_autofree char *remedy = g_strconcat(
+            "read its QEMU log on that host; to end the restarts, stop it, or run in a pause: "
+            "masakari-manage recovery cancel ",
+            loop->instance_uuid, NULL);
 
         msk_found(self->findings,
                   MSK_AS(MSK_FOUND_CRASH_LOOP, .host_name = loop->host, .segment = loop->segment,

@@ -125,7 +125,8 @@ tell_dead(const Subject *self)
     MskSenderState state = self->sender->state;
     g_autofree char *remedy = g_strdup_printf(
         "check that the host runs, and run there: systemctl restart masakari-%s; if the monitor "
-        "was removed on purpose, run: masakari-manage monitor forget " MSK_HOST " --monitor %s",
+        "runs, its option --check tests its password and the API; if it was removed on purpose, "
+        "run: masakari-manage monitor forget " MSK_HOST " --monitor %s",
         self->kind, self->kind);
 
     dead.lapse = self->lapse;

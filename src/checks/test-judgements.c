@@ -67,6 +67,9 @@ static const Case cases[] = {
     {"no-monitor-and-unverified-devices", 3, "*/instance none; */host none; * device unverified",
      "no_monitors!crash_unseen"},
     {"held", 3, "h1 held", "host_down@h1 recovery_held@h1!held"},
+    {"about-to-be-fenced", 3, "h1 held=59; site fences-silent", "host_down@h1"},
+    {"not-fenced-in-time", 3, "h1 held=60; site fences-silent",
+     "host_down@h1 recovery_held@h1!held"},
     {"new-host", 3, "h3 new; site notified",
      "host_not_fenceable@h3!no_fencing host_unwatched@h3!failure_unseen "
      "monitor_missing@h3!crash_unseen"},
@@ -421,6 +424,7 @@ change_host(World *self, unsigned index, const char *word, int n)
         record->state = MSK_HOST_FENCING;
         record->evidence.absence = MSK_ABSENCE_SILENT;
         record->evidence.is_unreported = true;
+        record->evidence.missing_since = AGO(n);
     } else if (IS("nova-down")) {
         ((MskComputeService *) facts->services->pdata[index])->up = false;
     } else if (IS("reports")) {
