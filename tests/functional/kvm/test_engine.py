@@ -635,15 +635,16 @@ def test_a_locked_database_is_waited_for(site):
 
 
 def test_a_query_that_fails_is_told(site):
-    """Only the overview of the hosts needs this table."""
+    """Only the overview of the hosts needs this column. A missing table would be noticed first by
+    a connection that is opened just then."""
     engine = site.engine()
     engine.wait_log("is ready")
     database = sqlite3.connect(site.services.dir / "masakari.sqlite", timeout=60,
                                isolation_level=None)
     with contextlib.closing(database):
-        database.execute("ALTER TABLE masakari_c_pauses RENAME TO renamed")
-        engine.wait_log("The database is unavailable", "masakari_c_pauses")
-        database.execute("ALTER TABLE renamed RENAME TO masakari_c_pauses")
+        database.execute("ALTER TABLE masakari_c_pauses RENAME COLUMN ends_at TO renamed")
+        engine.wait_log("The database is unavailable", "ends_at")
+        database.execute("ALTER TABLE masakari_c_pauses RENAME COLUMN renamed TO ends_at")
     engine.wait_log("The database is available again")
 
 
