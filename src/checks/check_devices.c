@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#define FENCE_SPARE_S 2u /* an agent is stopped so long before the check's time is over */
+#define FENCE_SPARE_S 2u /* agents are stopped this many seconds before the check times out */
 
 #define REPAIR                                                                                     \
     "repair the device or correct its options: nothing is moved from a host that cannot be fenced"

@@ -143,7 +143,7 @@ typedef struct {
     unsigned period;                         /* an engine runs it every so many [checks] interval */
     bool is_local; /* it is about this machine, so each engine runs it, and not just one */
     MskLapse lapse_if_hung;
-    const char *unfinished; /* (nullable) of a long one: the warning when its time is over */
+    const char *unfinished; /* (nullable) the warning to show if a slow check times out */
 } MskCheckType;
 
 struct MskCheck {

@@ -505,7 +505,7 @@ check(G_GNUC_UNUSED MskDb *db, G_GNUC_UNUSED GError **error)
 }
 
 /* The statement matches no row and takes no lock. Any other refusal, such as that of an account
- * that may only read, says nothing about the services. A server does not tell of a full disk. */
+ * that may only read, says nothing about the services. This does not detect a full disk. */
 static bool
 check_writable(MskDb *db, GError **error)
 {
