@@ -9,6 +9,16 @@ msk_host_is_alive(const MskHostRecord *record)
     return record->evidence.absence == MSK_ABSENCE_NONE;
 }
 
+/* The clock of the records never runs backwards, so no two failures begin at the same time. */
+char *
+msk_host_failure_id(const MskHostRecord *record)
+{
+    if (msk_host_is_alive(record) && !msk_host_state_is_failed(record->state)) {
+        return NULL;
+    }
+    return g_strdup_printf("f-%" G_GINT64_MODIFIER "x", record->evidence.missing_since.us);
+}
+
 static MskRecordTime
 last_seen_down(const MskHostEvidence *evidence)
 {

@@ -24,6 +24,12 @@
 
 bool msk_host_is_alive(const MskHostRecord *record);
 
+/** msk_host_failure_id: names the present failure of a host, so that an operator's decision about
+ *  one failure cannot be applied to the next.
+ *  Returns: (transfer full) (nullable) NULL unless the host is missing, or still counts as failed.
+ */
+char *msk_host_failure_id(const MskHostRecord *record);
+
 /** msk_liveness_loss: Returns: the time of the last evidence against the host or its nova-compute.
  * A sign of life counts only if it is later. */
 MskRecordTime msk_liveness_loss(const MskHostRecord *record);
