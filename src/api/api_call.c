@@ -2,6 +2,7 @@
 #include "api/api_call.h"
 
 #include "api/fault.h"
+#include "base/log.h"
 
 #include <string.h>
 
@@ -16,6 +17,22 @@ msk_call_clear(MskApiCall *self)
     }
     g_clear_pointer(&self->query, msk_query_free);
     g_clear_pointer(&self->body, json_decref);
+}
+
+MskActor
+msk_call_actor(const MskApiCall *self, const char *reason)
+{
+    const char *door = msk_http_request_header(self->http, MSK_API_DOOR_HEADER);
+
+    return (MskActor){
+        .name = msk_caller_name(&self->caller),
+        .project = self->caller.project_name != NULL ? self->caller.project_name
+                                                     : self->caller.credentials.project_id,
+        .door = g_strcmp0(door, MSK_DOOR_CONSOLE) == 0 ? MSK_DOOR_CONSOLE : MSK_DOOR_REST,
+        .request_id = msk_log_request_id(),
+        .reason =
+            reason != NULL ? reason : msk_http_request_header(self->http, MSK_API_REASON_HEADER),
+    };
 }
 
 const MskQuery *

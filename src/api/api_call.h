@@ -20,8 +20,11 @@
 #include "config/policy.h"
 #include "net/http_server.h"
 #include "store/db/store.h"
+#include "store/records/actor.h"
 
 #define MSK_API_V1             "/v1"
+#define MSK_API_REASON_HEADER  "X-Masakari-Reason"
+#define MSK_API_DOOR_HEADER    "X-Masakari-Door" /* the console sends "console" */
 #define MSK_API_MAX_IDS        2
 #define MSK_API_MAX_TEXT_BYTES 65535 /* of MariaDB's TEXT */
 
@@ -77,6 +80,14 @@ typedef struct {
 /** msk_call_clear: frees what the call owns. */
 void msk_call_clear(MskApiCall *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskApiCall, msk_call_clear)
+
+/**
+ * msk_call_actor: the authenticated caller, for the event of a change.
+ * @reason: (nullable) from the body; NULL takes the header X-Masakari-Reason.
+ *
+ * Returns: a value that borrows from @self and @reason.
+ */
+MskActor msk_call_actor(const MskApiCall *self, const char *reason);
 
 /**
  * msk_call_query:

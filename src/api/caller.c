@@ -78,6 +78,7 @@ msk_caller_from_tokens(MskKeystoneToken *token, MskKeystoneToken *service_token,
         .user_id = token->user.id,
         .user_domain_id = token->user.domain_id,
         .project_id = token->project.id,
+        .project_name = token->project.name,
         .project_domain_id = token->project.domain_id,
         .domain_id = token->domain_id,
         .system_scope = token->system_scope,
@@ -92,6 +93,14 @@ msk_caller_from_tokens(MskKeystoneToken *token, MskKeystoneToken *service_token,
         ret->credentials.service_project_domain_id = service_token->project.domain_id;
         ret->credentials.service_roles = (const char *const *) service_token->roles;
     }
+}
+
+const char *
+msk_caller_name(const MskCaller *self)
+{
+    const char *name = self->user_name != NULL ? self->user_name : self->credentials.user_id;
+
+    return name != NULL && *name != '\0' ? name : "anonymous";
 }
 
 void

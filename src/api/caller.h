@@ -39,5 +39,8 @@ void msk_caller_read(const MskHttpRequest *request, MskPolicyAdmin is_admin, Msk
 void msk_caller_from_tokens(MskKeystoneToken *token, MskKeystoneToken *service_token,
                             MskCaller *ret);
 
+/** msk_caller_name: Returns: (owned by @self) the user's name, else the ID, else "anonymous". */
+const char *msk_caller_name(const MskCaller *self);
+
 void msk_caller_clear(MskCaller *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskCaller, msk_caller_clear)

@@ -8,13 +8,21 @@
 MskInventory
 msk_inventory_of_call(const MskApiCall *call)
 {
-    return (MskInventory){.store = call->settings->store, .events = msk_api_event_source(call)};
+    return (MskInventory){.store = call->settings->store,
+                          .events = msk_api_event_source(call),
+                          .actor = msk_call_actor(call, NULL)};
 }
 
 char *
 msk_inventory_name_taken(const char *kind, const char *name)
 {
     return g_strdup_printf("%s with name %s already exists.", kind, name);
+}
+
+static const MskActor *
+actor_of(const MskInventory *self)
+{
+    return self->actor.name != NULL ? &self->actor : NULL;
 }
 
 static bool
@@ -36,7 +44,8 @@ emit_segment_exists(const MskInventory *self, const char *action, const MskSegme
 MskStoreResult
 msk_inventory_segment_create(const MskInventory *self, MskSegment *segment, GError **error)
 {
-    MskStoreResult result = msk_store_segment_create(self->store, segment, error);
+    MskStoreResult result =
+        msk_store_segment_create_by(self->store, actor_of(self), segment, error);
     MskSegment shown = *segment; /* borrows the strings */
 
     shown.meta.id = 0; /* Python Masakari sends the event before the row has an id */
@@ -83,7 +92,8 @@ MskStoreResult
 msk_inventory_segment_update(const MskInventory *self, MskSegment *segment, MskSegmentFields fields,
                              GError **error)
 {
-    MskStoreResult result = msk_store_segment_update(self->store, segment, fields, error);
+    MskStoreResult result =
+        msk_store_segment_update_by(self->store, actor_of(self), segment, fields, error);
 
     if (result == MSK_STORE_DONE) {
         msk_api_emit_segment(&self->events, "segment.update", segment, NULL, NULL);
@@ -100,7 +110,7 @@ msk_inventory_segment_delete(const MskInventory *self, const char *uuid, GError 
     /* Only for the event: if this read fails, the deletion reports the cause. */
     bool has_event = wants_events(self) &&
                      msk_store_segment_get(self->store, uuid, &segment, NULL) == MSK_STORE_DONE;
-    MskStoreResult result = msk_store_segment_delete(self->store, uuid, error);
+    MskStoreResult result = msk_store_segment_delete_by(self->store, actor_of(self), uuid, error);
 
     if (result == MSK_STORE_DONE && has_event) {
         msk_api_emit_segment(&self->events, "segment.delete", segment, NULL, NULL);
@@ -124,7 +134,7 @@ msk_inventory_host_create(const MskInventory *self, MskSegment *segment, MskHost
 {
     g_free(host->failover_segment_id);
     host->failover_segment_id = g_strdup(segment->uuid);
-    MskStoreResult result = msk_store_host_create(self->store, host, error);
+    MskStoreResult result = msk_store_host_create_by(self->store, actor_of(self), host, error);
     MskHost shown = *host; /* borrows the strings */
 
     shown.meta.id = 0; /* Python Masakari sends the event before the row has an id */
@@ -170,7 +180,8 @@ msk_inventory_host_update(const MskInventory *self, const MskHost *stored, MskHo
     g_free(changes->failover_segment_id);
     changes->uuid = g_strdup(stored->uuid);
     changes->failover_segment_id = g_strdup(stored->failover_segment_id);
-    MskStoreResult result = msk_store_host_update(self->store, changes, fields, error);
+    MskStoreResult result =
+        msk_store_host_update_by(self->store, actor_of(self), changes, fields, error);
 
     if (result == MSK_STORE_DONE) {
         msk_api_emit_host(&self->events, "host.update", changes, NULL, NULL);
@@ -188,9 +199,10 @@ msk_inventory_host_delete(const MskInventory *self, const char *segment_uuid, co
     /* Only for the event: if this read fails, the deletion reports the cause. */
     bool has_event = wants_events(self) && msk_store_host_get(self->store, segment_uuid, uuid,
                                                               &host, NULL) == MSK_STORE_DONE;
-    MskStoreResult result = is_strict
-                                ? msk_store_host_delete(self->store, segment_uuid, uuid, error)
-                                : msk_store_host_remove(self->store, segment_uuid, uuid, error);
+    MskStoreResult result =
+        is_strict
+            ? msk_store_host_delete_by(self->store, actor_of(self), segment_uuid, uuid, error)
+            : msk_store_host_remove_by(self->store, actor_of(self), segment_uuid, uuid, error);
 
     if (result == MSK_STORE_DONE && has_event) {
         msk_api_emit_host(&self->events, "host.delete", host, NULL, NULL);

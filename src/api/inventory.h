@@ -20,6 +20,7 @@
 typedef struct {
     MskStore *store;
     MskEventSource events;
+    MskActor actor; /* of the stored event of each change; without a name none is stored */
 } MskInventory;
 
 /** msk_inventory_of_call: Returns: a value that borrows from @call. */

@@ -14,6 +14,15 @@
         .description = "Who finds \"" extension_ "\" in the list of extensions."                   \
     }
 
+/* A rule of a route below /ops/v1. */
+#define READER   "rule:masakari_c:reader"
+#define OPERATOR "rule:masakari_c:operator"
+#define OWN(name_, check_, description_, method_, path_)                                           \
+    {                                                                                              \
+        .name = "masakari_c:" name_, .check = (check_), .description = (description_),             \
+        .method = (method_), .path = "/ops/v1" path_                                               \
+    }
+
 #define EXTENSIONS    "/extensions"
 #define HOSTS         "/segments/{segment_id}/hosts"
 #define NOTIFICATIONS "/notifications"
@@ -47,8 +56,8 @@ const MskPolicyDefault msk_policy_rules[] = {
     RULE("notifications:index", ADMIN, "List the notifications of failures.", "GET", NOTIFICATIONS),
     RULE("notifications:detail", ADMIN, "Show a notification and what its recovery did.", "GET",
          NOTIFICATIONS "/{notification_id}"),
-    RULE("notifications:create", ADMIN,
-         "Post a notification, which starts a recovery. The monitors need this.", "POST",
+    RULE("notifications:create", ADMIN " or rule:masakari_c:monitor",
+         "Post a notification, a check-in or a storage report. The monitors need this.", "POST",
          NOTIFICATIONS),
     DISCOVERABLE("notifications", ADMIN),
 
@@ -67,5 +76,19 @@ const MskPolicyDefault msk_policy_rules[] = {
     RULE("vmoves:index", ADMIN, "List the instance moves of a host recovery.", "GET", VMOVES),
     RULE("vmoves:detail", ADMIN, "Show the move of one instance.", "GET", VMOVES "/{vmove_id}"),
     DISCOVERABLE("vmoves", ADMIN),
+
+    {.name = "masakari_c:monitor",
+     .check = "role:masakari_monitor",
+     .description = "The monitors' account, which can only report."},
+    /* Every member of every project has the role reader. is_admin_project cannot tell them apart,
+     * as it is true for all unless Keystone is configured with an admin project. */
+    {.name = "masakari_c:reader",
+     .check = OPERATOR " or (role:reader and (system_scope:all or (project_name:admin and "
+                       "project_domain_id:default)))",
+     .description = "Who may read below /ops/v1: operators, and readers of the system or of the "
+                    "admin project."},
+    {.name = "masakari_c:operator",
+     .check = ADMIN,
+     .description = "Who may give the commands below /ops/v1: administrators."},
 };
 const size_t msk_n_policy_rules = G_N_ELEMENTS(msk_policy_rules);

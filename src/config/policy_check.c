@@ -383,6 +383,7 @@ attribute_is(const MskPolicyCredentials *caller, const char *name, const char *w
         {"user_id", caller->user_id},
         {"user_domain_id", caller->user_domain_id},
         {"project_id", caller->project_id},
+        {"project_name", caller->project_name},
         {"project_domain_id", caller->project_domain_id},
         {"domain_id", caller->domain_id},
         {"system_scope", caller->system_scope},

@@ -40,6 +40,7 @@ typedef struct {
     const char *user_id;
     const char *user_domain_id;
     const char *project_id;
+    const char *project_name; /* oslo.policy does not have it */
     const char *project_domain_id;
     const char *domain_id;
     const char *system_scope; /* "all" or NULL */

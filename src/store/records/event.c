@@ -49,6 +49,22 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
     [MSK_EVENT_RESUMED] = {"resumed", "{user} resumed the recovery of {scope}", NO_TASK, 0},
     [MSK_EVENT_COMMAND] = {"command", "{user} ran: masakari-manage {command}", NO_TASK, 0},
 
+    [MSK_EVENT_SEGMENT_ADDED] = {"segment_added", "{user} added segment {segment}", NO_TASK, 0},
+    [MSK_EVENT_SEGMENT_CHANGED] = {"segment_changed", "{user} changed segment {segment}: {changes}",
+                                   NO_TASK, 0},
+    [MSK_EVENT_SEGMENT_REMOVED] = {"segment_removed", "{user} removed segment {segment}", NO_TASK,
+                                   0},
+    [MSK_EVENT_HOST_ADDED] = {"host_added", "{user} added host {host} to segment {segment}",
+                              NO_TASK, 0},
+    [MSK_EVENT_HOST_CHANGED] = {"host_changed", "{user} changed host {host}: {changes}", NO_TASK,
+                                0},
+    [MSK_EVENT_HOST_REMOVED] = {"host_removed", "{user} removed host {host} from segment {segment}",
+                                NO_TASK, 0},
+    [MSK_EVENT_TOKEN_CREATED] = {"token_created", "{user} created the {role} token {token}",
+                                 NO_TASK, 0},
+    [MSK_EVENT_TOKEN_REVOKED] = {"token_revoked", "{user} revoked the {role} token {token}",
+                                 NO_TASK, 0},
+
     [MSK_EVENT_INSTANCE_DOWN] = {"instance_down",
                                  "Instance {instance} on host {host} is down: {cause}", NO_TASK, 0},
     [MSK_EVENT_INSTANCE_RUNS] = {"instance_runs", "Instance {instance} is running again", NO_TASK,
@@ -360,5 +376,8 @@ msk_event_text(const MskEvent *self)
         rest = open + length + 2;
     }
     g_string_append(text, rest);
+    if (msk_event_get(self, "user_reason") != NULL) {
+        g_string_append_printf(text, " (reason: %s)", msk_event_get(self, "user_reason"));
+    }
     return g_string_free(text, FALSE);
 }

@@ -41,6 +41,16 @@ typedef enum {
     MSK_EVENT_RESUMED,
     MSK_EVENT_COMMAND,
 
+    /* Changes of segments, hosts and tokens. Their details keep the names of what is removed. */
+    MSK_EVENT_SEGMENT_ADDED,
+    MSK_EVENT_SEGMENT_CHANGED,
+    MSK_EVENT_SEGMENT_REMOVED,
+    MSK_EVENT_HOST_ADDED,
+    MSK_EVENT_HOST_CHANGED,
+    MSK_EVENT_HOST_REMOVED,
+    MSK_EVENT_TOKEN_CREATED,
+    MSK_EVENT_TOKEN_REVOKED,
+
     /* The outage of an instance. It also ends with LEFT_OFF, MOVE_SUCCEEDED and MOVE_IGNORED. */
     MSK_EVENT_INSTANCE_DOWN, /* "failure" is a name of MskFailure, and "failed_us" its time */
     MSK_EVENT_INSTANCE_RUNS,
@@ -180,5 +190,5 @@ int64_t msk_event_time(const MskEvent *self, const char *key);
  *  than the changes of the records, so their IDs are not quite in this order. */
 int msk_event_compare_times(const void *a, const void *b);
 
-/** msk_event_text: Returns: (transfer full) the human-readable text. */
+/** msk_event_text: Returns: (transfer full) the human-readable text, with the actor's reason. */
 char *msk_event_text(const MskEvent *self);

@@ -60,6 +60,42 @@ msk_store_write_event(MskDb *db, const MskEvent *event, GError **error)
                       NULL, error);
 }
 
+bool
+msk_store_write_event_by(MskDb *db, const MskActor *actor, MskEventKind kind, const char *host_uuid,
+                         const char *const *details, GError **error)
+{
+    if (actor == NULL) {
+        return true;
+    }
+    g_autoptr(MskEvent) event = msk_event_new_by(actor, kind, details);
+
+    event->host_uuid = g_strdup(host_uuid);
+    return msk_store_write_event(db, event, error);
+}
+
+void
+msk_changes_note_text(GString *changes, const char *field, const char *before, const char *after)
+{
+    if (g_strcmp0(before, after) != 0) {
+        g_string_append_printf(changes, "%s%s from %s to %s", changes->len > 0 ? ", " : "", field,
+                               before != NULL ? before : "none", after != NULL ? after : "none");
+    }
+}
+
+void
+msk_changes_note_flag(GString *changes, const char *field, bool before, bool after)
+{
+    msk_changes_note_text(changes, field, before ? "true" : "false", after ? "true" : "false");
+}
+
+void
+msk_changes_note_hidden(GString *changes, const char *field, const char *before, const char *after)
+{
+    if (g_strcmp0(before, after) != 0) {
+        g_string_append_printf(changes, "%snew %s", changes->len > 0 ? ", " : "", field);
+    }
+}
+
 typedef struct {
     const MskEvent *event;
 } Add;

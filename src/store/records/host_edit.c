@@ -5,6 +5,7 @@
 #include "store/tables/rows.h"
 
 typedef struct {
+    const MskActor *actor; /* (nullable) */
     MskRowKey key;
     const MskHost *wanted;
     MskHostFields fields;
@@ -23,6 +24,15 @@ hand_back(MskStoreResult result, MskHost *host, MskHost *written)
         msk_host_free(written);
     }
     return result;
+}
+
+static bool
+record(MskDb *db, const MskActor *actor, MskEventKind kind, const MskHost *host, GError **error)
+{
+    return msk_store_write_event_by(db, actor, kind, host->uuid,
+                                    MSK_DETAILS("host", host->name, "segment",
+                                                host->segment != NULL ? host->segment->name : NULL),
+                                    error);
 }
 
 static MskStoreResult
@@ -58,18 +68,23 @@ create_work(MskDb *db, void *data, GError **error)
          !msk_store_inherit_records(db, change->key.uuid, wanted->name, error))) {
         return MSK_STORE_FAILED;
     }
-    return result != MSK_STORE_DONE
+    if (result == MSK_STORE_DONE) {
+        result = msk_rows_find(db, &msk_hosts_table, &change->key, &change->written, error);
+    }
+    return result != MSK_STORE_DONE ||
+                   record(db, change->actor, MSK_EVENT_HOST_ADDED, change->written, error)
                ? result
-               : msk_rows_find(db, &msk_hosts_table, &change->key, &change->written, error);
+               : MSK_STORE_FAILED;
 }
 
 MskStoreResult
-msk_store_host_create(MskStore *self, MskHost *host, GError **error)
+msk_store_host_create_by(MskStore *self, const MskActor *actor, MskHost *host, GError **error)
 {
     g_autofree char *uuid =
         host->uuid != NULL ? msk_store_fold_uuid(host->uuid) : g_uuid_string_random();
     g_autofree char *segment_uuid = msk_store_fold_uuid(host->failover_segment_id);
-    Change change = {.key = {.uuid = uuid, .parent_uuid = segment_uuid}, .wanted = host};
+    Change change = {
+        .actor = actor, .key = {.uuid = uuid, .parent_uuid = segment_uuid}, .wanted = host};
     MskStoreResult result = msk_store_write(self, create_work, &change, error);
 
     return hand_back(result, host, change.written);
@@ -113,6 +128,25 @@ merge(MskHost *row, const MskHost *wanted, MskHostFields fields)
     return changed;
 }
 
+static bool
+record_update(MskDb *db, const MskActor *actor, const MskHost *before, const MskHost *after,
+              GError **error)
+{
+    g_autoptr(GString) changes = g_string_new(NULL);
+
+    msk_changes_note_text(changes, "name", before->name, after->name);
+    msk_changes_note_flag(changes, "on_maintenance", before->on_maintenance, after->on_maintenance);
+    msk_changes_note_flag(changes, "reserved", before->reserved, after->reserved);
+    msk_changes_note_text(changes, "type", before->type, after->type);
+    /* They can hold the password of a BMC, and readers see the events. */
+    msk_changes_note_hidden(changes, "control_attributes", before->control_attributes,
+                            after->control_attributes);
+    return changes->len == 0 ||
+           msk_store_write_event_by(db, actor, MSK_EVENT_HOST_CHANGED, after->uuid,
+                                    MSK_DETAILS("host", after->name, "changes", changes->str),
+                                    error);
+}
+
 static MskStoreResult
 update_work(MskDb *db, void *data, GError **error)
 {
@@ -135,6 +169,12 @@ update_work(MskDb *db, void *data, GError **error)
         return MSK_STORE_FAILED;
     }
     if (merge(row, change->wanted, change->fields)) {
+        g_autoptr(MskHost) before = NULL;
+
+        if (msk_rows_find(db, &msk_hosts_table, &change->key, &before, error) == MSK_STORE_FAILED ||
+            !record_update(db, change->actor, before, row, error)) {
+            return MSK_STORE_FAILED;
+        }
         result = msk_rows_write_named(
             db, &msk_hosts_table, row->meta.id, row->name,
             "UPDATE hosts SET updated_at = ?, name = ?, type = ?, control_attributes = ?, "
@@ -150,9 +190,11 @@ update_work(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_host_update(MskStore *self, MskHost *host, MskHostFields fields, GError **error)
+msk_store_host_update_by(MskStore *self, const MskActor *actor, MskHost *host, MskHostFields fields,
+                         GError **error)
 {
-    Change change = {.key = {.uuid = host->uuid, .parent_uuid = host->failover_segment_id},
+    Change change = {.actor = actor,
+                     .key = {.uuid = host->uuid, .parent_uuid = host->failover_segment_id},
                      .wanted = host,
                      .fields = fields};
     MskStoreResult result = msk_store_write(self, update_work, &change, error);
@@ -195,7 +237,7 @@ delete_work(MskDb *db, void *data, GError **error)
     }
     g_autofree char *now = msk_store_now_text(db, error);
 
-    return now != NULL &&
+    return now != NULL && record(db, change->actor, MSK_EVENT_HOST_REMOVED, row, error) &&
                    msk_db_run(db,
                               "UPDATE hosts SET deleted = id, deleted_at = ? WHERE id = ? "
                               "AND deleted = 0",
@@ -205,18 +247,21 @@ delete_work(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_host_remove(MskStore *self, const char *segment_uuid, const char *uuid, GError **error)
+msk_store_host_remove_by(MskStore *self, const MskActor *actor, const char *segment_uuid,
+                         const char *uuid, GError **error)
 {
-    Change change = {.key = {.uuid = uuid, .parent_uuid = segment_uuid},
+    Change change = {.actor = actor,
+                     .key = {.uuid = uuid, .parent_uuid = segment_uuid},
                      .fields = MSK_HOST_EVEN_IN_USE};
 
     return msk_store_write(self, delete_work, &change, error);
 }
 
 MskStoreResult
-msk_store_host_delete(MskStore *self, const char *segment_uuid, const char *uuid, GError **error)
+msk_store_host_delete_by(MskStore *self, const MskActor *actor, const char *segment_uuid,
+                         const char *uuid, GError **error)
 {
-    Change change = {.key = {.uuid = uuid, .parent_uuid = segment_uuid}};
+    Change change = {.actor = actor, .key = {.uuid = uuid, .parent_uuid = segment_uuid}};
 
     return msk_store_write(self, delete_work, &change, error);
 }

@@ -4,6 +4,7 @@
 /* record_rows: what the files of the records share. All of it is part of a transaction. */
 
 #include "store/db/store_private.h"
+#include "store/records/actor.h"
 #include "store/records/record_change.h"
 #include "store/records/record_clock.h"
 #include "store/tables/rows.h"
@@ -108,6 +109,18 @@ bool msk_store_forget_refused(MskDb *db, const char *digest, GError **error);
 bool msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wanted, bool locked,
                                 GError **error);
 bool msk_store_write_event(MskDb *db, const MskEvent *event, GError **error);
+/** msk_store_write_event_by: @actor: (nullable) without one nothing is stored.
+ *  @host_uuid: (nullable) */
+bool msk_store_write_event_by(MskDb *db, const MskActor *actor, MskEventKind kind,
+                              const char *host_uuid, const char *const *details, GError **error);
+/** msk_changes_note_text, msk_changes_note_flag: append to the detail "changes", if the values
+ *  differ. */
+void msk_changes_note_text(GString *changes, const char *field, const char *before,
+                           const char *after);
+void msk_changes_note_flag(GString *changes, const char *field, bool before, bool after);
+/** msk_changes_note_hidden: the same without the values, which are long or secret. */
+void msk_changes_note_hidden(GString *changes, const char *field, const char *before,
+                             const char *after);
 /** msk_store_read_pauses: Returns: (nullable) (element-type MskPause) those that are in force. */
 GPtrArray *msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error);
 /** msk_store_read_placement: what the placement of an instance says about a host. */

@@ -20,7 +20,8 @@ test_every_kind_has_a_name_and_a_text(void)
                         "host", "x", "instance", "x", "instances", "x", "line", "x", "notification",
                         "x", "reason", "x", "remedy", "x", "reserved", "x", "scope", "x", "state",
                         "x", "target", "x", "task", "x", "time", "x", "until", "x", "user", "x",
-                        "way", "x", "step", "x", "work", "x", "proof", "x"));
+                        "way", "x", "step", "x", "work", "x", "proof", "x", "segment", "x",
+                        "changes", "x", "role", "x", "token", "x"));
 
         g_test_message("kind %d", (int) kind);
         g_assert_nonnull(type->name);

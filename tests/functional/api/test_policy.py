@@ -15,6 +15,10 @@ from kit.services import Services, program
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 RULES = json.loads((ROOT / "tests/data/policies.json").read_text(encoding="utf-8"))
+# The one default that differs from upstream's. Rules of our own follow upstream's.
+next(row for row in RULES if row["name"] == "os_masakari_api:notifications:create")[
+    "check_str"] += " or rule:masakari_c:monitor"
+OWN = "masakari_c:"
 NOWHERE = "a1b2c3d4-0000-4000-8000-000000000000"
 SEGMENT = {"segment": {"name": "s", "recovery_method": "auto", "service_type": "x"}}
 BODIES = {
@@ -279,7 +283,8 @@ def test_the_sample_is_a_policy_file(services):
         assert f'\n#"{row["name"]}": "{row["check_str"]}"\n' in "\n" + sample
     assert policy.parse_file_contents(sample) == {}
     uncommented = re.sub(r'^#"', '"', sample, flags=re.MULTILINE)
-    assert policy.parse_file_contents(uncommented) == {
+    assert {name: check for name, check in policy.parse_file_contents(uncommented).items()
+            if not name.startswith(OWN)} == {
         row["name"]: row["check_str"] for row in RULES}
 
 
@@ -287,7 +292,7 @@ def test_the_operations_of_the_rules(services):
     sample = services.manage("policy", "sample").stdout
     blocks = {re.search('^#"([^"]+)"', block, re.MULTILINE).group(1): block
               for block in sample.strip().split("\n\n")[1:]}
-    assert list(blocks) == [row["name"] for row in RULES]
+    assert [name for name in blocks if not name.startswith(OWN)] == [row["name"] for row in RULES]
     for row in RULES:
         expected = [f"# {operation['method']}  {operation['path']}"
                     for operation in row.get("operations", [])]
@@ -301,7 +306,7 @@ def test_what_is_in_force_is_shown(services):
     shown = services.manage("policy", "show").stdout
     assert shown.startswith('"own": [["role:a", "role:b"], ["role:c"]]\n'
                             '"os_masakari_api:segments:index": "rule:own"\n')
-    assert shown.count("\n") == len(RULES) + 1
+    assert shown.count("\n") - shown.count(f'\n"{OWN}') == len(RULES) + 1
     write_policy(services, shown)
     assert services.manage("policy", "show").stdout == shown
 
@@ -318,7 +323,8 @@ def test_validate(services):
     done = run_validate(services)
     assert done.returncode == 0, done.stderr
     assert 'the policy rule "admin_api" is the same as its default' in done.stdout
-    assert done.stdout.endswith("28 rules in force, 3 of them from files, 0 wrong\n")
+    own = services.manage("policy", "sample").stdout.count(f'\n#"{OWN}')
+    assert done.stdout.endswith(f"{28 + own} rules in force, 3 of them from files, 0 wrong\n")
     write_policy(services, {"os_masakari_api:segments:indx": "rule:own"})
     done = run_validate(services)
     assert done.returncode != 0
