@@ -30,6 +30,16 @@
 
 typedef struct MskApiAuth MskApiAuth;
 typedef struct MskCheckInDesk MskCheckInDesk;
+typedef struct MskApiCall MskApiCall;
+
+/* What a higher layer serves below a path of its own. */
+typedef struct {
+    const char *prefix; /* such as "/ops/v1"; NULL ends a table */
+    /* call->path is what follows @prefix. The caller is not authenticated yet, and the request has
+     * no place among the workers. */
+    void (*serve)(MskApiCall *call, void *data);
+    void *data;
+} MskApiMount;
 
 /* The settings of /healthcheck. Lists are NULL-terminated. */
 typedef struct {
@@ -46,12 +56,13 @@ typedef struct {
     MskCheckInDesk *desk;
     MskCompute *compute;
     MskPolicy *policy;
-    MskApiAuth *auth;         /* (nullable) authenticates callers; NULL for noauth2 */
-    const char *wakeup_dir;   /* (nullable) of the engines of this machine */
-    MskBusSender *hints;      /* (nullable) wakes engines through the message bus */
-    const char *rpc_topic;    /* of hints */
-    MskEventNotifier *events; /* (nullable) */
-    const char *link_prefix;  /* (nullable) [DEFAULT] osapi_masakari_link_prefix */
+    MskApiAuth *auth;          /* (nullable) authenticates callers; NULL for noauth2 */
+    const char *wakeup_dir;    /* (nullable) of the engines of this machine */
+    MskBusSender *hints;       /* (nullable) wakes engines through the message bus */
+    const char *rpc_topic;     /* of hints */
+    MskEventNotifier *events;  /* (nullable) */
+    const char *link_prefix;   /* (nullable) [DEFAULT] osapi_masakari_link_prefix */
+    const MskApiMount *mounts; /* (nullable) */
     MskHealthSettings health;
     MskCors cors;
     MskProxySettings proxy;
@@ -61,10 +72,11 @@ typedef struct {
     uint16_t port;          /* that the API listens on; for requests without a Host */
 } MskApiSettings;
 
-typedef struct {
+struct MskApiCall {
     const MskApiSettings *settings;
     const MskHttpRequest *http;
     MskHttpResponse *response;
+    const char *request_id; /* "req-…" */
     MskClientView view;     /* how the client sees the server, and its address */
     const char *path;       /* decoded; what is routed, below MSK_API_V1 if that is served */
     const char *query_text; /* (nullable) */
@@ -75,7 +87,7 @@ typedef struct {
     MskQuery *query;            /* (nullable) see msk_call_query() */
     MskJson *body;              /* (nullable) */
     bool is_routine;            /* a repeated check-in, which is logged at debug level only */
-} MskApiCall;
+};
 
 /** msk_call_clear: frees what the call owns. */
 void msk_call_clear(MskApiCall *self);

@@ -21,13 +21,15 @@ typedef enum {
     PLACE_ROOT,
     PLACE_HEALTHCHECK,
     PLACE_V1,
+    PLACE_MOUNT,
 } Place;
 
 /* A request's target, taken apart. */
 typedef struct {
     Place place;
-    char *path;        /* decoded; below MSK_API_V1 for PLACE_V1 */
-    const char *query; /* (nullable) (owned by the request) */
+    const MskApiMount *mount; /* of PLACE_MOUNT */
+    char *path;               /* decoded; below MSK_API_V1 or the prefix of @mount */
+    const char *query;        /* (nullable) (owned by the request) */
 } Target;
 
 static void
@@ -76,7 +78,7 @@ is_below(const char *path, const char *prefix)
 }
 
 static void
-find_target(const MskHttpRequest *request, Target *ret)
+find_target(const MskHttpRequest *request, const MskApiMount *mounts, Target *ret)
 {
     const char *target = skip_authority(request->target);
     const char *question = strchr(target, '?');
@@ -86,9 +88,12 @@ find_target(const MskHttpRequest *request, Target *ret)
 
     ret->query = question == NULL ? NULL : question + 1;
     ret->path = path;
-    if (is_below(path, MSK_API_V1)) {
-        ret->place = PLACE_V1;
-        ret->path = g_strdup(path + strlen(MSK_API_V1));
+    for (const MskApiMount *mount = mounts; mount != NULL && mount->prefix != NULL; mount++) {
+        ret->mount = is_below(path, mount->prefix) ? mount : ret->mount;
+    }
+    if (ret->mount != NULL || is_below(path, MSK_API_V1)) {
+        ret->place = ret->mount != NULL ? PLACE_MOUNT : PLACE_V1;
+        ret->path = g_strdup(path + strlen(ret->mount != NULL ? ret->mount->prefix : MSK_API_V1));
         g_free(path);
     } else {
         ret->place = is_below(path, HEALTHCHECK) ? PLACE_HEALTHCHECK : PLACE_ROOT;
@@ -382,8 +387,9 @@ msk_api_handle(const MskHttpRequest *request, MskHttpResponse *response, void *d
 
     msk_log_set_request_id(request_id);
     msk_log_set_global_request_id(is_request_id(global_id) ? global_id : NULL);
-    find_target(request, &target);
+    find_target(request, call.settings->mounts, &target);
     msk_client_view_read(request, &call.settings->proxy, &call.view);
+    call.request_id = request_id;
     call.path = target.path;
     call.query_text = target.query;
     if (target.place == PLACE_ROOT) {
@@ -392,7 +398,11 @@ msk_api_handle(const MskHttpRequest *request, MskHttpResponse *response, void *d
         msk_api_health(&call);
     } else {
         if (strcmp(request->method, "OPTIONS") != 0) {
-            serve_v1(&call);
+            if (target.place == PLACE_V1) {
+                serve_v1(&call);
+            } else if (check_size(&call)) {
+                target.mount->serve(&call, target.mount->data);
+            }
             msk_http_response_add_header(response, REQUEST_ID, request_id);
         }
         msk_cors_apply(&call.settings->cors, request, response);

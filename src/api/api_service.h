@@ -9,6 +9,7 @@
  *   /healthcheck  for load balancers
  *   /v1…          request id ─▶ size ─▶ caller ─▶ route ─▶ version ─▶ content type ─▶ body ─▶
  *                 project ─▶ schema ─▶ policy ─▶ handler (see routes.h)
+ *   a mount       request id ─▶ size ─▶ its own function (see MskApiMount)
  *   others        300, the choices
  *
  * Source: upstream etc/masakari/api-paste.ini, masakari/api/urlmap.py, masakari/api/auth.py

@@ -21,6 +21,7 @@
 #include "program/options.h"
 #include "program/program.h"
 #include "program/service_options.h"
+#include "rest/rest.h"
 #include "store/db/store_options.h"
 #include "system/service_manager.h"
 
@@ -37,6 +38,7 @@ typedef struct {
     char *wakeup_dir;
     MskBusSender *hints; /* (nullable) */
     MskEventNotifier *events;
+    MskRest *rest;
     MskApiSettings settings;
     MskHttpServer *server;
     MskApiTls *tls;         /* (nullable) */
@@ -47,6 +49,7 @@ static void
 api_free(Api *self)
 {
     msk_http_server_free(self->server);
+    msk_rest_free(self->rest);
     bool is_store_idle = msk_check_in_desk_free(self->settings.desk);
 
     msk_api_tls_free(self->tls);
@@ -218,6 +221,11 @@ start(MskProgram *program, GError **error)
     if (self->store == NULL) {
         return false;
     }
+    self->rest = msk_rest_new(self->config, error);
+    if (self->rest == NULL) {
+        return false;
+    }
+    self->settings.mounts = msk_rest_mounts(self->rest);
     self->settings.store = self->store;
     self->settings.desk = msk_check_in_desk_new(self->store);
     self->settings.compute = self->compute;

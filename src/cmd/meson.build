@@ -11,7 +11,7 @@ foreach name, main : {
   'masakari-processmonitor-root': 'processmonitor_root.c',
   'masakari-status': 'masakari_status.c',
 }
-  programs += executable(name, main, dependencies: [manage_dep, status_dep], install: true,
+  programs += executable(name, main, dependencies: [manage_dep, rest_dep, status_dep], install: true,
     install_dir: get_option('bindir'))
 endforeach
 

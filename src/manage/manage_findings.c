@@ -46,7 +46,8 @@ read_host(MskCommandCall *call, char **ret_host, GError **error)
     const char *typed = msk_command_option(call, "--host", NULL);
 
     return check_name(call->arguments[0], error) && msk_command_store(call, error) != NULL &&
-           (typed == NULL || (*ret_host = msk_command_find_machine(call, typed, error)) != NULL);
+           (typed == NULL ||
+            (*ret_host = msk_find_machine(call->store, call->config, typed, error)) != NULL);
 }
 
 static bool

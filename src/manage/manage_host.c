@@ -22,7 +22,7 @@ find_status(MskCommandCall *call, const char *name, GError **error)
 {
     g_autoptr(MskHost) host = msk_command_find_host(call, name, error);
 
-    return host != NULL ? msk_command_host_record(call, host, error) : NULL;
+    return host != NULL ? msk_find_host_record(call->store, host, error) : NULL;
 }
 
 /* Wakes the engines, and says when something keeps them from carrying out the command. */
@@ -151,11 +151,14 @@ msk_manage_recovery_release(MskCommandCall *call, GError **error)
 bool
 msk_manage_instance_give_up(MskCommandCall *call, GError **error)
 {
-    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
+    if (msk_command_store(call, error) == NULL) {
+        return false;
+    }
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call->config, call->store);
     g_autofree char *typed = msk_quoted(call->arguments[0]);
 
     msk_log_set_level(MSK_LOG_WARNING);
-    g_autoptr(GPtrArray) records = msk_command_find_down(call, names, call->arguments[0], error);
+    g_autoptr(GPtrArray) records = msk_find_down(call->store, names, call->arguments[0], error);
 
     if (records == NULL) {
         return false;

@@ -208,7 +208,8 @@ msk_manage_segment_remove(MskCommandCall *call, GError **error)
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_host_record_free);
 
     for (unsigned i = 0; i < hosts->len; i++) {
-        MskHostRecord *record = msk_command_host_record(call, g_ptr_array_index(hosts, i), error);
+        MskHostRecord *record =
+            msk_find_host_record(call->store, g_ptr_array_index(hosts, i), error);
 
         if (record == NULL) {
             return false;
@@ -315,7 +316,7 @@ msk_manage_host_remove(MskCommandCall *call, GError **error)
         inventory != NULL ? msk_command_find_host(call, call->arguments[0], error) : NULL;
 
     g_autoptr(MskHostRecord) status =
-        host != NULL ? msk_command_host_record(call, host, error) : NULL;
+        host != NULL ? msk_find_host_record(call->store, host, error) : NULL;
     g_autoptr(GPtrArray) down = NULL;
 
     if (status == NULL ||
@@ -379,7 +380,7 @@ msk_manage_host_maintenance(MskCommandCall *call, GError **error)
     bool is_on = g_str_equal(call->arguments[1], "on");
 
     g_autoptr(MskHostRecord) status =
-        host != NULL ? msk_command_host_record(call, host, error) : NULL;
+        host != NULL ? msk_find_host_record(call->store, host, error) : NULL;
 
     if (status == NULL || !msk_check_maintenance(status, is_on, error)) {
         return false;

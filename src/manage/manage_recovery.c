@@ -49,7 +49,7 @@ find_of_host(MskCommandCall *call, const MskHost *host, Recovery *ret, GError **
     const MskNotificationFilter unclaimed = {.source_host_uuid = host->uuid,
                                              .type = "COMPUTE_HOST",
                                              .statuses = MSK_STATUS_BIT(MSK_NOTIFICATION_NEW)};
-    g_autoptr(MskHostRecord) record = msk_command_host_record(call, host, error);
+    g_autoptr(MskHostRecord) record = msk_find_host_record(call->store, host, error);
     g_autoptr(GPtrArray) waiting = NULL;
     g_autofree char *name = msk_quoted(host->name);
 
@@ -126,7 +126,7 @@ find_recovery(MskCommandCall *call, Recovery *ret, GError **error)
     g_autofree char *typed = msk_quoted(name);
     g_autoptr(GError) no_host = NULL;
     g_autoptr(MskHost) host = msk_command_find_host(call, name, &no_host);
-    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call->config, call->store);
 
     if (host != NULL) {
         return find_of_host(call, host, ret, error);
@@ -136,7 +136,7 @@ find_recovery(MskCommandCall *call, Recovery *ret, GError **error)
         return false;
     }
     msk_log_set_level(MSK_LOG_WARNING);
-    g_autoptr(GPtrArray) records = msk_command_find_down(call, names, name, error);
+    g_autoptr(GPtrArray) records = msk_find_down(call->store, names, name, error);
 
     if (records == NULL || records->len > 0) {
         return records != NULL && find_of_instance(call, records, typed, ret, error);

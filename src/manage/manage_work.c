@@ -231,7 +231,7 @@ msk_manage_host_return(MskCommandCall *call, GError **error)
     bool moves_back = msk_command_flag(call, "--move-back");
     g_autoptr(MskHost) host = msk_command_find_host(call, call->arguments[0], error);
     g_autoptr(MskHostRecord) status =
-        host != NULL ? msk_command_host_record(call, host, error) : NULL;
+        host != NULL ? msk_find_host_record(call->store, host, error) : NULL;
     g_autoptr(MskOperatorContext) opened =
         status != NULL ? msk_manage_operator(call, &who, error) : NULL;
 

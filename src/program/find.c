@@ -33,13 +33,12 @@ refuse_ambiguous_host(const GPtrArray *hosts, const MskHostNameSearch *search, G
 }
 
 MskHost *
-msk_command_find_host(MskCommandCall *call, const char *name, GError **error)
+msk_find_host(MskStore *store, const char *name, GError **error)
 {
-    MskStore *store = msk_command_store(call, error);
     g_autoptr(GPtrArray) hosts = NULL;
     MskHostNameSearch search = {.wanted = name};
 
-    if (store == NULL || msk_store_host_list(store, NULL, NULL, &hosts, error) != MSK_STORE_DONE) {
+    if (msk_store_host_list(store, NULL, NULL, &hosts, error) != MSK_STORE_DONE) {
         return NULL;
     }
     for (unsigned i = 0; i < hosts->len; i++) {
@@ -101,16 +100,14 @@ refuse_segment(const GPtrArray *segments, const char *name, GError **error)
 }
 
 MskSegment *
-msk_command_find_segment(MskCommandCall *call, const char *name, GError **error)
+msk_find_segment(MskStore *store, const char *name, GError **error)
 {
     static const MskSort by_name = {.key = "name"};
     const MskPage all = {.sorts = &by_name, .n_sorts = 1, .limit = -1};
     const MskSegmentFilter any = MSK_SEGMENT_FILTER_ANY;
-    MskStore *store = msk_command_store(call, error);
     g_autoptr(GPtrArray) segments = NULL;
 
-    if (store == NULL ||
-        msk_store_segment_list(store, &any, &all, &segments, error) != MSK_STORE_DONE) {
+    if (msk_store_segment_list(store, &any, &all, &segments, error) != MSK_STORE_DONE) {
         return NULL;
     }
     for (unsigned i = 0; i < segments->len; i++) {
@@ -123,11 +120,11 @@ msk_command_find_segment(MskCommandCall *call, const char *name, GError **error)
 }
 
 MskHostRecord *
-msk_command_host_record(MskCommandCall *call, const MskHost *host, GError **error)
+msk_find_host_record(MskStore *store, const MskHost *host, GError **error)
 {
     MskHostRecord *status = NULL;
 
-    if (msk_store_host_record(call->store, host->uuid, &status, error) == MSK_STORE_NOT_FOUND) {
+    if (msk_store_host_record(store, host->uuid, &status, error) == MSK_STORE_NOT_FOUND) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "host %s has just been removed by another operator; nothing was changed",
                     host->name);
@@ -150,13 +147,11 @@ has_name(MskStore *store, MskInstanceNames *names, const MskInstanceRecord *reco
 }
 
 GPtrArray *
-msk_command_find_down(MskCommandCall *call, MskInstanceNames *names, const char *name,
-                      GError **error)
+msk_find_down(MskStore *store, MskInstanceNames *names, const char *name, GError **error)
 {
-    MskStore *store = msk_command_store(call, error);
     g_autoptr(GPtrArray) records = NULL;
 
-    if (store == NULL || msk_store_down_list(store, NULL, &records, error) != MSK_STORE_DONE) {
+    if (msk_store_down_list(store, NULL, &records, error) != MSK_STORE_DONE) {
         return NULL;
     }
     for (unsigned i = records->len; i > 0; i--) {
@@ -183,20 +178,20 @@ msk_command_find_down(MskCommandCall *call, MskInstanceNames *names, const char 
 
 /* Returns: (nullable) (transfer full) (element-type char*) */
 static GPtrArray *
-list_machines(const MskCommandCall *call)
+list_machines(MskStore *store, const MskConfig *config)
 {
     g_autoptr(GPtrArray) findings = NULL;
     g_autoptr(GPtrArray) acknowledgements = NULL;
     g_auto(MskSenders) senders = {0};
 
-    if (msk_store_findings(call->store, &findings, NULL) != MSK_STORE_DONE ||
-        msk_store_acknowledgements(call->store, &acknowledgements, NULL) != MSK_STORE_DONE ||
-        msk_store_senders(call->store, &senders, NULL) != MSK_STORE_DONE) {
+    if (msk_store_findings(store, &findings, NULL) != MSK_STORE_DONE ||
+        msk_store_acknowledgements(store, &acknowledgements, NULL) != MSK_STORE_DONE ||
+        msk_store_senders(store, &senders, NULL) != MSK_STORE_DONE) {
         return NULL;
     }
     GPtrArray *names = g_ptr_array_new_with_free_func(g_free);
 
-    g_ptr_array_add(names, g_strdup(msk_config_string(call->config, "DEFAULT", "host")));
+    g_ptr_array_add(names, g_strdup(msk_config_string(config, "DEFAULT", "host")));
     for (unsigned i = 0; i < findings->len; i++) {
         g_ptr_array_add(names, g_strdup(((MskFinding *) findings->pdata[i])->host));
     }
@@ -211,19 +206,33 @@ list_machines(const MskCommandCall *call)
 }
 
 char *
-msk_command_find_machine(MskCommandCall *call, const char *name, GError **error)
+msk_find_machine(MskStore *store, const MskConfig *config, const char *name, GError **error)
 {
     g_autoptr(GError) unknown = NULL;
-    g_autoptr(MskHost) host = msk_command_find_host(call, name, &unknown);
+    g_autoptr(MskHost) host = msk_find_host(store, name, &unknown);
 
     if (host != NULL) {
         return g_strdup(host->name);
     }
-    g_autoptr(GPtrArray) names = unknown->domain == MSK_UNKNOWN_NAME ? list_machines(call) : NULL;
+    g_autoptr(GPtrArray) names =
+        unknown->domain == MSK_UNKNOWN_NAME ? list_machines(store, config) : NULL;
     const char *machine = names != NULL ? msk_host_name_find(names, name) : NULL;
 
     if (machine == NULL) {
         g_propagate_error(error, g_steal_pointer(&unknown));
     }
     return g_strdup(machine);
+}
+
+MskHost *
+msk_command_find_host(MskCommandCall *call, const char *name, GError **error)
+{
+    return msk_command_store(call, error) != NULL ? msk_find_host(call->store, name, error) : NULL;
+}
+
+MskSegment *
+msk_command_find_segment(MskCommandCall *call, const char *name, GError **error)
+{
+    return msk_command_store(call, error) != NULL ? msk_find_segment(call->store, name, error)
+                                                  : NULL;
 }

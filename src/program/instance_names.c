@@ -17,7 +17,8 @@
 #define MAX_WAIT_US (INT64_C(5) * G_USEC_PER_SEC)  /* of one round, unless a single query hangs */
 
 struct MskInstanceNames {
-    const MskCommandCall *call;
+    MskConfig *config; /* (nullable) */
+    MskStore *store;
     MskOperatorContext *opened; /* (nullable) */
     GHashTable *names;          /* by uuid */
     GHashTable *asked;          /* the names of the hosts that were listed in this round */
@@ -26,11 +27,12 @@ struct MskInstanceNames {
 };
 
 MskInstanceNames *
-msk_instance_names_new(const MskCommandCall *call)
+msk_instance_names_new(MskConfig *config, MskStore *store)
 {
     MskInstanceNames *self = g_new0(MskInstanceNames, 1);
 
-    self->call = call;
+    self->config = config;
+    self->store = store;
     self->names = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     self->asked = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     self->round_mono_us = msk_now_us();
@@ -98,12 +100,11 @@ msk_instance_names_list(MskInstanceNames *self, const char *host)
     MskComputeCall query = {0};
     int64_t start_us = msk_now_us();
 
-    if (!may_ask(self, host)) {
+    if (self->config == NULL || !may_ask(self, host)) {
         return NULL;
     }
     if (self->opened == NULL) {
-        self->opened =
-            msk_operator_context_new(self->call->config, self->call->store, NULL, &error);
+        self->opened = msk_operator_context_new(self->config, self->store, NULL, &error);
     }
     if (self->opened != NULL) {
         const MskRecoveryContext *context = &self->opened->context;

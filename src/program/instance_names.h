@@ -6,16 +6,19 @@
  * others are asked of Nova, or of the inventory of plain KVM hosts. A name is a convenience: after
  * a failure nothing is asked for a while, and the UUID stands in.
  *
- * Threads: main.
+ * Threads: one at a time.
  */
 
-#include "program/command.h"
+#include "config/config.h"
+#include "store/db/store.h"
 #include "store/records/event.h"
 
 typedef struct MskInstanceNames MskInstanceNames;
 
-/** msk_instance_names_new: @call: outlives it, and has its store open before a query. */
-MskInstanceNames *msk_instance_names_new(const MskCommandCall *call);
+/** msk_instance_names_new: both outlive it.
+ *  @config: (nullable) NULL: it queries nothing, and knows only the names that it is given.
+ *  @store: (nullable) */
+MskInstanceNames *msk_instance_names_new(MskConfig *config, MskStore *store);
 void msk_instance_names_free(MskInstanceNames *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskInstanceNames, msk_instance_names_free)
 

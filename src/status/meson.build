@@ -6,5 +6,5 @@ status = static_library('status',
   'status_forecast.c', 'status_hosts.c', 'status_lists.c', 'status_report.c', 'status_upgrade.c',
   'status_watch.c', 'status_work.c',
   'open_findings.c',
-  include_directories: inc, dependencies: checks_dep)
-status_dep = declare_dependency(link_with: status, dependencies: checks_dep)
+  include_directories: inc, dependencies: operate_dep)
+status_dep = declare_dependency(link_with: status, dependencies: operate_dep)

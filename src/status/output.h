@@ -5,6 +5,7 @@
 
 #include "api/json_body.h"
 #include "base/text.h"
+#include "program/command.h"
 #include "program/instance_names.h"
 #include "store/records/pauses.h"
 

@@ -175,7 +175,7 @@ show_progress(const char *subject)
 static void
 name_instances(const MskCommandCall *call, const MskSurvey *survey, GPtrArray *results)
 {
-    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call->config, call->store);
 
     for (unsigned i = 0; survey != NULL && i < survey->cloud.hosts->len; i++) {
         msk_instance_names_add(names, ((MskTarget *) survey->cloud.hosts->pdata[i])->instances);

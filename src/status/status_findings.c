@@ -66,7 +66,7 @@ msk_place_filter_read(MskCommandCall *call, MskPlaceFilter *ret, GError **error)
 
     if (msk_command_store(call, error) == NULL ||
         (host_name != NULL &&
-         (ret->host = msk_command_find_machine(call, host_name, error)) == NULL) ||
+         (ret->host = msk_find_machine(call->store, call->config, host_name, error)) == NULL) ||
         (segment_name != NULL &&
          (segment = msk_command_find_segment(call, segment_name, error)) == NULL)) {
         return false;
@@ -235,7 +235,7 @@ append_summary(GString *out, const Stored *stored)
 static void
 append_text(GString *out, const MskCommandCall *call, const Stored *stored)
 {
-    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call->config, call->store);
 
     append_summary(out, stored);
     for (unsigned i = 0; i < stored->findings->len; i++) {

@@ -260,7 +260,7 @@ read_picture(Picture *self, MskCommandCall *call, MskStore *store, GError **erro
 {
     g_autoptr(GPtrArray) engines = NULL;
 
-    self->names = msk_instance_names_new(call);
+    self->names = msk_instance_names_new(call->config, call->store);
     self->instances = g_ptr_array_new_with_free_func(free_instances);
     if (msk_store_host_overview(store, &self->overview, error) != MSK_STORE_DONE ||
         msk_store_host_records(store, NULL, &self->hosts, error) != MSK_STORE_DONE ||

@@ -92,7 +92,6 @@ read_filter(MskCommandCall *call, Filter *ret, GError **error)
 
     ret->instance = msk_command_option(call, "--instance", NULL);
     ret->limit = DEFAULT_LIMIT;
-    ret->names = msk_instance_names_new(call);
     msk_log_set_level(MSK_LOG_CRITICAL); /* what fails is shown */
     if (!msk_command_int_option(call, "--limit", &ret->limit, error) ||
         !msk_time_option(call, "--since", &ret->since_us, error) ||
@@ -104,7 +103,8 @@ read_filter(MskCommandCall *call, Filter *ret, GError **error)
                     MAX_LIMIT);
         return false;
     }
-    return msk_command_store(call, error) != NULL &&
+    ret->names = msk_instance_names_new(call->config, msk_command_store(call, error));
+    return call->store != NULL &&
            (host == NULL || (ret->host = msk_command_find_host(call, host, error)) != NULL) &&
            (segment == NULL ||
             (ret->segment = msk_command_find_segment(call, segment, error)) != NULL);

@@ -119,7 +119,6 @@ bool
 msk_status_report(MskCommandCall *call, GError **error)
 {
     const char *uuid = msk_command_option(call, "--notification", NULL);
-    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
     g_autoptr(MskHistory) history = msk_history_new();
     g_autofree char *nothing = NULL;
     MskReport report = {.history = history, .now_us = g_get_real_time()};
@@ -129,6 +128,7 @@ msk_status_report(MskCommandCall *call, GError **error)
         return false;
     }
     MskStore *store = msk_command_store(call, error);
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call->config, call->store);
     /* A monitor's clock may be ahead of this machine's. */
     int64_t until_us = msk_command_flag(call, "--until") ? report.until_us : 0;
 

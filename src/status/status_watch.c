@@ -416,7 +416,7 @@ msk_status_watch(MskCommandCall *call, GError **error)
     }
     int signals = catch_signals(); /* before any thread */
     MskStore *store = msk_command_store(call, error);
-    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call);
+    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call->config, call->store);
     g_autoptr(MskHistory) history = msk_history_new();
     g_autoptr(GHashTable) repeats = msk_event_repeats_new();
     g_autoptr(GHashTable) listings =

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "rest/rest.h"
+
+#include "api/authenticate.h"
+#include "api/authorize.h"
+#include "rest/route.h"
+#include "store/db/store_options.h"
+
+#include <string.h>
+
+#define MAX_MOUNTS 4
+
+static const MskRestRoute *const tables[] = {
+    msk_rest_view_routes,
+    msk_rest_command_routes,
+    NULL,
+};
+
+struct MskRest {
+    MskConfig *config;
+    MskStore *store;
+    MskApiMount mounts[MAX_MOUNTS];
+};
+
+/* ---- routing ----------------------------------------------------------------------------- */
+
+/* @ret_ids: (nullable) (out) only for a path that is known to match. */
+static bool
+matches(const char *pattern, const char *path, char **ret_ids)
+{
+    while (*pattern != '\0' && *path != '\0') {
+        size_t size = strcspn(path, "/");
+
+        if (*pattern == '{' && size > 0) {
+            if (ret_ids != NULL) {
+                *ret_ids++ = g_strndup(path, size);
+            }
+            pattern = strchr(pattern, '}') + 1; /* every pattern closes its braces */
+            path += size;
+        } else if (*pattern++ != *path++) {
+            return false;
+        }
+    }
+    return *pattern == '\0' && *path == '\0';
+}
+
+/* Returns: (nullable) NULL when the call was answered. */
+static const MskRestRoute *
+find_route(MskApiCall *call)
+{
+    /* call->path has one Latin-1 character for each byte, as upstream reads paths. */
+    g_autofree char *path = g_convert(call->path, -1, "ISO-8859-1", "UTF-8", NULL, NULL, NULL);
+    bool is_text = path != NULL && *path == '/' && g_utf8_validate(path, -1, NULL);
+    const char *allowed = NULL;
+
+    for (const MskRestRoute *const *table = tables; is_text && *table != NULL; table++) {
+        for (const MskRestRoute *route = *table; route->method != NULL; route++) {
+            if (!matches(route->path, path + 1, NULL)) {
+                continue;
+            }
+            if (g_str_equal(route->method, call->http->method)) {
+                (void) matches(route->path, path + 1, call->ids); /* it does */
+                return route;
+            }
+            allowed = route->method;
+        }
+    }
+    if (allowed != NULL) {
+        msk_rest_fault(call, 405, "this route takes only %s", allowed);
+        msk_http_response_add_header(call->response, "Allow", allowed);
+    } else {
+        msk_rest_fault(call, 404,
+                       "there is no such route; " MSK_REST_PREFIX "/openapi.json lists them");
+    }
+    return NULL;
+}
+
+/* ---- serving ----------------------------------------------------------------------------- */
+
+/* A page of another site cannot send this type without the browser asking first.
+ * Returns: false when the call was answered. */
+static bool
+read_body(MskApiCall *call)
+{
+    const MskHttpRequest *http = call->http;
+    const char *header = msk_http_request_header(http, "Content-Type");
+    g_autofree char *type = header != NULL ? g_strndup(header, strcspn(header, "; ")) : NULL;
+    json_error_t mistake;
+
+    if (type == NULL || g_ascii_strcasecmp(type, "application/json") != 0) {
+        msk_rest_fault(call, 415, "the body has to be JSON; send Content-Type: application/json");
+        return false;
+    }
+    call->body = http->body_size == 0
+                     ? json_object()
+                     : json_loadb(http->body, http->body_size, JSON_REJECT_DUPLICATES, &mistake);
+    if (!json_is_object(call->body)) {
+        msk_rest_fault(call, 400, "the body is not a JSON object: %s",
+                       call->body == NULL ? mistake.text : "it is an array");
+        return false;
+    }
+    return true;
+}
+
+/* Returns: false when the call was answered. */
+static bool
+admit(MskApiCall *call, const MskRestRoute *route)
+{
+    return (route->policy == MSK_REST_PUBLIC ||
+            (msk_call_authenticate(call) && msk_call_authorize(call, route->policy))) &&
+           (g_str_equal(route->method, "GET") || read_body(call)) &&
+           msk_http_request_take_place(call->http);
+}
+
+static void
+serve_route(MskApiCall *api, void *data)
+{
+    MskRest *self = data;
+    g_autoptr(GError) error = NULL;
+    MskRestCall call = {.api = api,
+                        .route = find_route(api),
+                        .config = self->config,
+                        .store = self->store,
+                        .status = 200};
+    json_t *answer =
+        call.route != NULL && admit(api, call.route) ? call.route->handle(&call, &error) : NULL;
+
+    if (answer != NULL) {
+        msk_call_reply(api, call.status, answer);
+    } else if (error != NULL) {
+        msk_rest_fault_error(api, error);
+    }
+    msk_http_response_add_header(api->response, "Cache-Control", "no-store");
+    msk_http_response_add_header(api->response, "X-Content-Type-Options", "nosniff");
+}
+
+MskRest *
+msk_rest_new(MskConfig *config, GError **error)
+{
+    MskStoreOptions options = msk_store_options(config);
+    MskStore *store = msk_store_open(&options, error);
+
+    if (store == NULL) {
+        return NULL;
+    }
+    MskRest *self = g_new0(MskRest, 1);
+    const MskApiMount mounts[MAX_MOUNTS] = {
+        {MSK_REST_PREFIX, serve_route, self},
+    };
+
+    self->config = config;
+    self->store = store;
+    memcpy(self->mounts, mounts, sizeof mounts);
+    return self;
+}
+
+void
+msk_rest_free(MskRest *self)
+{
+    if (self != NULL) {
+        msk_store_free(self->store);
+        g_free(self);
+    }
+}
+
+const MskApiMount *
+msk_rest_mounts(const MskRest *self)
+{
+    return self->mounts;
+}
