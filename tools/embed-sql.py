@@ -15,10 +15,12 @@ def c_string(text):
 def main():
     kind, output, *inputs = sys.argv[1:]
     rows = []
-    for number, path in enumerate(sorted(map(pathlib.Path, inputs)), start=1):
+    number = 0
+    for path in sorted(map(pathlib.Path, inputs)):
         match = re.fullmatch(r"(\d{4})-([a-z0-9_-]+)", path.stem)
-        if match is None or int(match[1]) != number:
-            sys.exit(f"{path}: expected {number:04}-<name>.sql: numbers are without gaps")
+        if match is None or int(match[1]) <= number:
+            sys.exit(f"{path}: expected {number + 1:04}-<name>.sql: each number is used once")
+        number = int(match[1])
         revision = f'"{match[2]}"' if re.fullmatch(r"[0-9a-f]{12}", match[2]) else "NULL"
         sql = path.read_text()
         added = re.search(r"^-- Not recorded, adds (\w+)$", sql, re.MULTILINE)
