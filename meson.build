@@ -44,6 +44,7 @@ if get_option('b_sanitize').contains('thread')
   test_env += 'TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1:ignore_noninstrumented_modules=1'
 endif
 
+subdir('console')
 subdir('src')
 subdir('tests/kit')
 subdir('tests/simulator')

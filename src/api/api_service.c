@@ -278,6 +278,12 @@ serve_v1(MskApiCall *call)
     if (!msk_call_authenticate(call) || !msk_http_request_take_place(call->http)) {
         return;
     }
+    if (msk_cors_is_forged(&call->settings->cors, call->http)) {
+        msk_fault(call, 403,
+                  "A page of another site may not send this request. To allow that site, add it to "
+                  "[cors] allowed_origin.");
+        return;
+    }
     if (is_broken_form(call->http)) {
         msk_fault(call, 400, "Malformed request body");
         return;

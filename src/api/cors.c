@@ -91,6 +91,20 @@ answer_preflight(const MskCors *self, const MskHttpRequest *request, const char 
     }
 }
 
+bool
+msk_cors_is_forged(const MskCors *self, const MskHttpRequest *request)
+{
+    const char *origin = msk_http_request_header(request, "Origin");
+    const char *type = msk_http_request_header(request, "Content-Type");
+    bool had_preflight = strcmp(request->method, "POST") != 0 ||
+                         msk_http_request_header(request, "X-Auth-Token") != NULL ||
+                         (type != NULL && (g_str_has_prefix(type, "application/json") ||
+                                           g_str_has_prefix(type, "application/vnd.")));
+
+    return origin != NULL && !had_preflight && allowed_origin(self, origin) == NULL &&
+           g_strcmp0(msk_http_request_header(request, "Sec-Fetch-Site"), "same-origin") != 0;
+}
+
 void
 msk_cors_apply(const MskCors *self, const MskHttpRequest *request, MskHttpResponse *response)
 {

@@ -20,6 +20,12 @@ typedef struct {
 } MskCors;
 
 /**
+ * msk_cors_is_forged: whether a page of an origin that is not allowed has made a browser send this.
+ * A browser posts text or a form to any site without a preflight, and noauth2 would accept it.
+ */
+bool msk_cors_is_forged(const MskCors *self, const MskHttpRequest *request);
+
+/**
  * msk_cors_apply: adds what the browser has to know to the answer of a request. For the method
  * OPTIONS the answer is a preflight's, empty so far.
  */

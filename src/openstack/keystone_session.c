@@ -122,6 +122,19 @@ msk_keystone_session_identity_url(MskKeystoneSession *self, int64_t deadline_mon
     return url;
 }
 
+bool
+msk_keystone_session_send_tokens(MskKeystoneSession *self, const MskHttpClientRequest *request,
+                                 MskHttpAnswer *ret, GError **error)
+{
+    g_autofree char *v3_url =
+        msk_keystone_session_identity_url(self, request->deadline_mono_us, error);
+    g_autofree char *url = v3_url != NULL ? g_strconcat(v3_url, TOKENS, NULL) : NULL;
+    MskHttpClientRequest addressed = *request;
+
+    addressed.url = url;
+    return url != NULL && msk_http_client_send(self->http, &addressed, ret, error);
+}
+
 /* ---- requesting a token --------------------------------------------------------------------- */
 
 /* Returns: (transfer full) s of {"error": {"message": s}} */

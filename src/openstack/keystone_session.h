@@ -61,6 +61,15 @@ void msk_keystone_session_reject(MskKeystoneSession *self, const MskKeystoneToke
 char *msk_keystone_session_identity_url(MskKeystoneSession *self, int64_t deadline_mono_us,
                                         GError **error);
 
+/**
+ * msk_keystone_session_send_tokens: sends a request to Keystone's /auth/tokens, without the
+ * session's own credentials. Blocks.
+ * @request: its URL is ignored.
+ * @ret: (out) (to be cleared) the answer, of any status.
+ */
+bool msk_keystone_session_send_tokens(MskKeystoneSession *self, const MskHttpClientRequest *request,
+                                      MskHttpAnswer *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 /* One call to a service; borrowed. */
 typedef struct {
     const char *method;

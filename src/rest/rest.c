@@ -3,6 +3,7 @@
 
 #include "api/authenticate.h"
 #include "api/authorize.h"
+#include "rest/console.h"
 #include "rest/route.h"
 #include "store/db/store_options.h"
 
@@ -13,6 +14,7 @@
 static const MskRestRoute *const tables[] = {
     msk_rest_view_routes,
     msk_rest_command_routes,
+    msk_rest_sign_in_routes,
     NULL,
 };
 
@@ -146,6 +148,7 @@ msk_rest_new(MskConfig *config, GError **error)
     MskRest *self = g_new0(MskRest, 1);
     const MskApiMount mounts[MAX_MOUNTS] = {
         {MSK_REST_PREFIX, serve_route, self},
+        {MSK_CONSOLE_PREFIX, msk_console_serve, NULL},
     };
 
     self->config = config;

@@ -10,7 +10,8 @@ import common
 
 def check(args):
     common.tool('codespell')
-    names = common.changed(args, common.files(args.root, r'\.([chm]|py|sh|md|build|sql|conf)$'))
+    names = common.changed(args, common.files(
+        args.root, r'\.([chm]|py|sh|md|build|sql|conf)$|^console/'))
     names = [name for name in names if '/corpus/' not in name and '/data/' not in name]
     if not names:
         return

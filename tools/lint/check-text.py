@@ -6,8 +6,10 @@ import re
 
 import common
 
-TEXT = r'(\.([chm]|py|sh|md|txt|sql|build|conf|yaml|yml|in|rst|scenario)|(^|/)[A-Z][A-Za-z]+|/run)$'
-LICENSED = re.compile(r'(\.([ch]|py|sh|md|sql|build|yaml|yml)|^Makefile|^tools/.*/?[a-z-]+)$')
+TEXT = (r'(\.([chm]|py|sh|md|txt|sql|build|conf|yaml|yml|in|rst|scenario)|(^|/)[A-Z][A-Za-z]+|/run'
+        r'|^console/.*)$')
+LICENSED = re.compile(r'(\.([ch]|py|sh|md|sql|build|yaml|yml)|^Makefile|^tools/.*/?[a-z-]+'
+                      r'|^console/.*)$')
 NOT_LICENSED = re.compile(r'(^|/)(corpus|data|golden|recorded)/|\.(txt|json)$')
 SPDX = 'SPDX-License-Identifier: Apache-2.0'
 CODE_COLUMNS = 100
@@ -17,7 +19,7 @@ FORBIDDEN = [
     (r'',
      r'/(?:wo' + r'rk|root)/' + r'[\w.]|/tmp/bash_' + r'jobs|/home/[a-z]+/',
      'a path of one machine'),
-    (r'^(src|tools|tests|demo|bench)/', r'\b(?:TO' + r'DO|FIX' + r'ME|XX' + r'X)\b',
+    (r'^(src|console|tools|tests|demo|bench)/', r'\b(?:TO' + r'DO|FIX' + r'ME|XX' + r'X)\b',
      'unfinished work: do it, or file an issue'),
     (r'\.(c|h|py|sh)$', r'\bNO' + r'LINT\b|cppcheck-' + r'suppress|clang-format ' + r'off|# no' +
      r'qa|shellcheck ' + r'disable', 'a finding that is silenced: mend it'),

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+// The button of a command, and the dialog in which the user sees its consequences and confirms it.
+//
+//   previewing ─▶ asking ─▶ sending ─▶ done
+//        └─▶ refused ◀─────────┘          (a refused dialog is closed, and opened again)
+
+import { SLOW_MS, asApiError, get, may, post } from "./api.js";
+import { commandOf, lineOf, optionsOf, pathOf, subjectOf } from "./commands.js";
+import { h, redraw } from "./dom.js";
+import { summaryFeed } from "./feed.js";
+import { commandLine, form, input, name } from "./widgets.js";
+
+const FOLLOW_MS = 1000;
+
+/**
+ * @typedef {object} Dialog
+ * @property {Action} action as the page showed it at the click, with the failure of that moment
+ * @property {import("./commands.js").Command} command
+ * @property {"previewing" | "asking" | "sending" | "done" | "refused"} phase
+ * @property {Record<string, string>} values of its inputs
+ * @property {Outcome | null} outcome the last answer
+ * @property {string} error
+ * @property {number} nCalls tells the answer of the last call from earlier ones
+ */
+
+/** @type {Dialog | null} */
+let shown = null;
+
+/**
+ * Posts the command, and follows it while an engine works on it.
+ * @param {Dialog} dialog @param {object} more keys of the body
+ * @param {Dialog["phase"]} during @param {Dialog["phase"]} after
+ */
+async function run(dialog, more, during, after) {
+    const { command, action, values } = dialog;
+    const call = ++dialog.nCalls;
+    const state = action.command === "host maintenance" ? { state: action.value } : {};
+
+    Object.assign(dialog, { phase: during, outcome: null, error: "" });
+    redraw();
+    try {
+        /** @type {Outcome} */
+        let outcome = await post(pathOf(command, action),
+                                 { ...optionsOf(command, action, values), ...state, ...more });
+
+        while (call === dialog.nCalls && outcome.result === "pending" && outcome.follow !== null) {
+            dialog.outcome = outcome;
+            redraw();
+            await new Promise((resolve) => setTimeout(resolve, FOLLOW_MS));
+            outcome = await get(outcome.follow, SLOW_MS);
+        }
+        if (call === dialog.nCalls) {
+            Object.assign(dialog, { phase: after, outcome });
+        }
+    } catch (thrown) {
+        const { status, message } = asApiError(thrown);
+        const isOpen = during === "sending" && [0, 502, 504].includes(status);
+
+        if (call === dialog.nCalls) {
+            // After a 400 the user can correct an input, and after a 429 try again.
+            dialog.phase = during === "sending" && [400, 429].includes(status) ? "asking"
+                                                                               : "refused";
+            dialog.error = isOpen ? `${message} The command may have been carried out all the ` +
+                "same; check the history before you repeat it." : message;
+        }
+    }
+    if (during === "sending") {
+        dispatchEvent(new Event("masakari-changed"));
+    }
+    redraw();
+}
+
+/** @param {Dialog} dialog */
+function preview(dialog) {
+    if (dialog.command.hasPreview) {
+        void run(dialog, { dry_run: true }, "previewing", "asking");
+    }
+}
+
+/** @param {Dialog} dialog @returns {boolean} */
+function isReady({ phase, command, action, values }) {
+    return phase === "asking" &&
+        (!command.isDangerous || values.confirm?.trim() === subjectOf(action).trim()) &&
+        (!command.needsReason || Boolean(values.reason?.trim()));
+}
+
+/** @param {Dialog} dialog */
+function send(dialog) {
+    const { command, action } = dialog;
+
+    // The phase changes before this function returns, so a second click finds it not ready.
+    if (isReady(dialog)) {
+        void run(dialog, {
+            ...command.sends?.includes("confirm") && { confirm: action.host },
+            ...command.sends?.includes("failure_id") && { failure_id: action.failure_id ?? null },
+        }, "sending", "done");
+    }
+}
+
+/**
+ * The button of a command, or nothing if the user may not use it.
+ * @param {Action} action
+ * @param {{isRemedy?: boolean, label?: string}} [look] a remedy stands out
+ * @returns {Child}
+ */
+export function commandButton(action, look) {
+    const command = commandOf(action);
+
+    if (command === undefined || !may(command.rule)) {
+        return null;
+    }
+    const open = () => {
+        const values = Object.fromEntries((command.fields ?? []).map(
+            ({ key, choices }) => [key, choices?.[0][0] ?? ""]));
+
+        shown = { action, command, phase: "asking", values, outcome: null, error: "", nCalls: 0 };
+        preview(shown);
+        redraw();
+    };
+
+    return h("button", {
+        type: "button", onClick: open, "data-command": action.command,
+        class: look?.isRemedy && (command.isDangerous ? "danger" : "primary"),
+        // The emergency stop is worth a try even without contact.
+        disabled: !summaryFeed.isCurrent() && action.command !== "recovery pause",
+    }, look?.label ?? command.label, "…");
+}
+
+/** @param {Element | null} element */
+function showModal(element) {
+    // Preact calls this before the element is in the document.
+    queueMicrotask(() => {
+        if (element instanceof HTMLDialogElement && element.isConnected && !element.open) {
+            element.showModal();
+        }
+    });
+}
+
+/**
+ * The second click of a double click must not hit a button that has just appeared there.
+ * @param {MouseEvent} event
+ */
+function ignoreSecondClick(event) {
+    if (event.detail > 1 && event.target instanceof HTMLButtonElement) {
+        event.preventDefault();
+        event.stopPropagation();
+    }
+}
+
+/** @param {Dialog} dialog */
+function drawInputs(dialog) {
+    const { command, action, values } = dialog;
+    const attributes = { disabled: dialog.phase === "sending" };
+
+    return [
+        command.fields?.map((field) => input({ ...field, attributes }, values,
+                                             () => preview(dialog))),
+        command.isDangerous && input({
+            key: "confirm", label: `To confirm, type ${subjectOf(action)}`, attributes }, values),
+        input({ key: "reason", attributes: { ...attributes, maxLength: 1000 },
+                label: `Reason, for the history${command.needsReason ? "" : " (optional)"}` },
+              values),
+    ];
+}
+
+export function closeDialog() {
+    shown = null;
+    redraw();
+}
+
+/** @returns {Child} */
+export function drawDialog() {
+    if (shown === null) {
+        return null;
+    }
+    const dialog = shown;
+    const { command, action, phase, outcome } = dialog;
+    const isOver = phase === "done" || phase === "refused";
+    /** @param {{target: HTMLElement}} event */
+    const close = ({ target }) => target.closest("dialog")?.close();
+
+    return h("dialog", { key: "dialog", ref: showModal, onClose: closeDialog, "data-phase": phase,
+                         onClickCapture: ignoreSecondClick, "aria-labelledby": "dialog-title" },
+        form("", () => send(dialog),
+            h("h2", { id: "dialog-title" }, `${command.label}: `, name(subjectOf(action))),
+            h("p", null, command.effect),
+            h("div", { key: "answer", "aria-live": "polite" },
+                phase === "previewing" && h("p.soft", null, "Checking the consequences…"),
+                phase === "sending" && h("p.notice.running", null, "Under way…"),
+                phase === "done" && h("p.notice.running", null, outcome?.result === "accepted"
+                    ? "Accepted. The page shows its progress."
+                    : outcome?.result === "unchanged" ? "Nothing had to change." : "Done."),
+                outcome?.warning && phase !== "done" &&
+                    h("p.notice.failed", null, outcome.warning),
+                outcome !== null && outcome.messages.length > 0 &&
+                    h("pre.messages", { tabIndex: 0 }, outcome.messages.join("\n")),
+                dialog.error !== "" && h("p.notice.failed", { role: "alert" }, dialog.error)),
+            h("div", { key: "inputs" }, !isOver && drawInputs(dialog)),
+            h("div", { key: "line" }, h("small", null, "The same on a control host:"),
+              commandLine(lineOf(command, action, dialog.values))),
+            h("p.buttons.end", { key: "buttons" },
+                h("button", { key: "close", type: "button", onClick: close },
+                  isOver || phase === "sending" ? "Close" : "Back"),
+                !isOver && h("button", { key: "send", type: "submit", disabled: !isReady(dialog),
+                                         class: command.isDangerous ? "danger" : "primary" },
+                             command.label))));
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+// Instances, and whether they would come back. These routes query Nova, so they are never polled.
+
+import { SLOW_MS } from "./api.js";
+import { commandButton } from "./dialog.js";
+import { h, redraw } from "./dom.js";
+import { Feed } from "./feed.js";
+import { clock, words } from "./format.js";
+import { hostLink, name, pill, table } from "./widgets.js";
+
+/** @type {Record<Instance["outcome"], [Tone, string]>} In the order in which they are listed. */
+const OUTCOMES = { stays: ["failed", "stays down"], uncertain: ["held", "uncertain"],
+                   recovered: ["done", "comes back"] };
+
+/** @param {Instance} instance @returns {boolean} */
+export function isExcluded({ reason }) {
+    return reason === "excluded" || reason === "never_ran";
+}
+
+/** @param {string} path @returns {Feed<Forecast>} */
+export function forecastFeed(path) {
+    return new Feed(path, SLOW_MS);
+}
+
+/** @param {Feed<Forecast>} feed @param {string} label before its first answer */
+export function loadButton(feed, label) {
+    const onClick = () => {
+        void feed.load();
+        redraw();
+    };
+
+    return h("span.buttons", null,
+        feed.data !== null && h("small", null, `as of ${clock(feed.receivedMs)}`),
+        h("button", { type: "button", onClick, disabled: feed.isLoading },
+          feed.data === null ? label : "Refresh"));
+}
+
+/**
+ * Without Nova, the engine also starts, stops and moves instances.
+ * @param {Instance} instance
+ */
+function drawCommands({ uuid, name: instanceName, wanted, down }) {
+    const verbs = wanted === "running" && down === null ? ["move", "stop"]
+        : wanted === "running" ? ["start", "stop"] : ["move", "start"];
+
+    return h("span.buttons.end", null, verbs.map((verb) => commandButton(
+        { command: `instance ${verb}`, instance: uuid, instance_name: instanceName })));
+}
+
+/**
+ * @param {Forecast} forecast
+ * @param {{withHost: boolean, withCommands: boolean}} columns
+ * @returns {Child}
+ */
+export function drawInstances(forecast, { withHost, withCommands }) {
+    const order = Object.keys(OUTCOMES);
+    const instances = [...forecast.instances].sort((a, b) =>
+        order.indexOf(a.outcome) - order.indexOf(b.outcome) ||
+        (a.name ?? "").localeCompare(b.name ?? "", "en", { numeric: true }));
+
+    return [
+        table(["Instance", ...withHost ? ["Host"] : [], "Should be", "After a crash",
+               "After a host failure", ...withCommands ? [""] : []],
+              instances.map((instance) => [
+            [h("b", { title: instance.uuid }, name(instance.name ?? instance.uuid)),
+             instance.down !== null && h("p.tone.failed", null,
+                                         "down now: ", instance.down_text ?? words(instance.down))],
+            ...withHost ? [hostLink(instance.host)] : [],
+            instance.wanted,
+            instance.restarted_after_crash ? "restarted" : h("span.soft", null, "not restarted"),
+            [isExcluded(instance) ? pill("ignored", "excluded")
+                                  : pill(...OUTCOMES[instance.outcome]),
+             instance.target !== null && [" on ", hostLink(instance.target)],
+             instance.text !== null && h("p.soft", null, instance.text)],
+            ...withCommands ? [drawCommands(instance)] : []])),
+        forecast.notes.map((note) => h("p.soft", null, note)),
+    ];
+}

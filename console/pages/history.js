@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// What engines and operators have done, the newest first.
+
+import { queryText } from "../api.js";
+import { h } from "../dom.js";
+import { Feed } from "../feed.js";
+import { PERIODS, fed, filters, hostLink, nothing, pager, table, time } from "../widgets.js";
+
+const PAGE = 50;
+
+/** @type {import("../widgets.js").Field[]} */
+const FILTERS = [
+    { key: "search", label: "Text, user or reason", type: "search" },
+    { key: "host", label: "Host" },
+    { key: "instance", label: "Instance (name or UUID)" },
+    { key: "since", label: "Period", choices: [["", "Any time"], ...PERIODS] },
+];
+
+/** @param {Events} answer @returns {Child} */
+export function drawEvents({ events }) {
+    return events.length === 0 ? nothing("No event is on record for this search.")
+        : h("div.card.events", null, table(["Time", "Host", "Event"], [...events].reverse().map(
+            (event) => [time(event.time), event.host !== null && hostLink(event.host),
+                        event.text])));
+}
+
+/** @param {Record<string, string>} query @returns {View} */
+export function openHistory(query) {
+    const { search, host, instance, since, marker } = query;
+    const values = { ...query };
+    /** @type {Feed<Events>} */
+    const events = new Feed(
+        `events${queryText({ search, host, instance, since, marker, limit: PAGE })}`);
+    // A search reads the whole table, and a page of older events does not change.
+    const isLive = (search ?? instance ?? marker) === undefined;
+
+    void events.load();
+    return {
+        title: "History",
+        feeds: isLive ? [events] : [],
+        draw: () => [
+            h("h1", null, "History"),
+            filters("history", FILTERS, values),
+            fed(events, (answer) => [drawEvents(answer), pager("history", query, answer)]),
+        ],
+    };
+}

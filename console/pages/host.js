@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+// One host: what it waits for, its commands, its instances and their forecast, and its history.
+
+import { queryText } from "../api.js";
+import { commandButton } from "../dialog.js";
+import { h } from "../dom.js";
+import { Feed } from "../feed.js";
+import { drawInstances, forecastFeed, isExcluded, loadButton } from "../forecast.js";
+import { count, moment, number, words } from "../format.js";
+import { drawFinding, drawRemedy } from "../remedies.js";
+import { drawFailure, drawWork } from "../timeline.js";
+import { address, fed, hostLook, name, nothing, pill, section, table, time } from "../widgets.js";
+import { drawEvents } from "./history.js";
+
+const MAX_INSTANCES = 12; // on a timeline
+
+/** @type {Record<HostState, string[]>} What is offered; the API may still refuse it. */
+const COMMANDS = {
+    in_service: ["host drain", "host maintenance on"],
+    suspect: ["recovery release", "host confirm-off", "recovery cancel"],
+    fencing: ["host confirm-off", "recovery retry", "recovery cancel"],
+    evacuating: ["recovery retry", "recovery cancel"],
+    down: ["host power-on", "host return"],
+    returning: ["host return"],
+    degraded: ["host return", "host maintenance on"],
+    maintenance: ["host drain", "host power-on", "host maintenance off", "host return"],
+};
+
+/** @param {Host} host @returns {Child} */
+function drawCommands(host) {
+    const isInService = host.state === "in_service";
+
+    return h("div.buttons", null, [
+        ...COMMANDS[host.state],
+        ...isInService && host.missing_since !== null ? ["host confirm-off"] : [],
+        ...isInService && host.storage.lost_since !== null ? ["host fence"] : [],
+    ].map((line) => {
+        const [noun, verb, value] = line.split(" ");
+        const command = `${noun} ${verb}`;
+
+        return command !== host.action?.command &&
+            commandButton({ command, value, host: host.name, failure_id: host.failure_id });
+    }));
+}
+
+/** @param {Host} host @returns {{tone: Tone, text: string}} */
+function lookOf(host) {
+    const open = host.findings.filter(({ acknowledged }) => acknowledged === null);
+    const finding = /** @type {Level[]} */ (["critical", "problem", "warning"])
+        .find((level) => open.some((one) => one.level === level)) ?? null;
+
+    return hostLook({ ...host, missing: host.missing_since !== null, finding });
+}
+
+/** @param {Host} host @returns {Child} */
+function drawHeading(host) {
+    const { tone, text } = lookOf(host);
+
+    return h("div.head.page-head", { key: "heading" },
+        h("div", null, h("h1", null, name(host.name), " ", pill(tone, text)),
+            h("p.soft", null,
+                host.segment !== null && ["Segment ", h("a", {
+                    href: address("", { segment: host.segment }) }, name(host.segment)), ". "],
+                host.reserved && "Reserved as a spare. ",
+                host.since !== null && `In this state since ${moment(host.since)}`,
+                host.since !== null && (host.cause === null ? "." : `: ${host.cause}`))),
+        drawCommands(host));
+}
+
+/** @param {Host} host @returns {Child} */
+function drawWait(host) {
+    const { action, storage } = host;
+
+    return (host.reason ?? host.advice ?? storage.problem) !== null &&
+        h("article.card.marked.need", { key: "wait", class: lookOf(host).tone },
+            storage.problem !== null && h("p", null, h("strong", null, "Storage: "),
+                storage.problem, storage.reason !== null && `; ${storage.reason}`),
+            host.reason !== null && h("p", null, h("strong", null, "Waits for: "), host.reason,
+                host.until !== null && ` (until ${moment(host.until)})`),
+            drawRemedy(host, [action && { ...action, failure_id: host.failure_id }]));
+}
+
+/** @param {Host} host @returns {Child} */
+function drawDown({ down }) {
+    return down.length > 0 && section("Instances that are down", null, h("div.card", null,
+        table(["Instance", "Since", "Why", ""], down.map((instance) => [
+            h("b", { title: instance.uuid }, name(instance.name ?? instance.uuid)),
+            instance.since !== null && time(instance.since),
+            instance.reason ?? words(instance.state),
+            h("span.buttons.end", null, commandButton({
+                command: "instance give-up", instance: instance.uuid,
+                instance_name: instance.name }))]))));
+}
+
+/** @param {Forecast} forecast @param {Summary} summary @returns {Child} */
+function drawForecast(forecast, { backend }) {
+    const wanted = forecast.instances.filter((instance) => !isExcluded(instance));
+    const nBack = wanted.filter(({ outcome }) => outcome === "recovered").length;
+
+    return forecast.instances.length === 0 ? nothing("No instance is on this host.")
+        : h("div.card.forecast", null,
+            h("p.verdict", null, `If this host fails, ${number(nBack)} of ${
+                count(wanted.length, "instance")} would come back.`,
+              forecast.next_marker !== null && " It has more; masakari-status what-if lists all."),
+            drawInstances(forecast, { withHost: false, withCommands: backend === "libvirt" }));
+}
+
+/** @param {{monitors: Monitor[]}} answer @returns {Child} */
+function drawMonitors({ monitors }) {
+    return monitors.length === 0
+        ? nothing("No monitor has checked in from this host, so its protection is not verified.")
+        : h("div.card", null, table(["Monitor", "State", "Last contact", "Version"],
+            monitors.map((monitor) => [
+                monitor.monitor,
+                [pill(monitor.state === "ok" ? "done" : "held", words(monitor.state)),
+                 monitor.problems.map(({ cause }) => h("p.soft", null, cause))],
+                time(monitor.last_contact), monitor.version])));
+}
+
+/** @param {Record<string, string>} query @returns {View} */
+export function openHost({ name: host = "" }) {
+    /** @type {Feed<{host: Host}>} */
+    const record = new Feed(`hosts/${encodeURIComponent(host)}`);
+    /** @type {Feed<Failures>} */
+    const outages = new Feed(`outages${queryText({ host, since: "24h", limit: 3 })}`);
+    /** @type {Feed<{work: Work[]}>} */
+    const planned = new Feed(`work${queryText({ host, limit: 2 })}`);
+    /** @type {Feed<{monitors: Monitor[]}>} */
+    const monitors = new Feed(`monitors${queryText({ host })}`);
+    /** @type {Feed<Events>} */
+    const events = new Feed(`events${queryText({ host, limit: 8 })}`);
+    const forecast = forecastFeed(`what-if${queryText({ host, limit: 1000 })}`);
+    /** @type {HostState | undefined} the host's state when the forecast was first shown */
+    let stateOfForecast;
+    let forecastMs = 0;
+
+    /** @param {Host} now @returns {boolean} */
+    const isOutdated = ({ state }) => {
+        if (forecastMs !== forecast.receivedMs) {
+            forecastMs = forecast.receivedMs;
+            stateOfForecast = state;
+        }
+        return forecast.data !== null && stateOfForecast !== state;
+    };
+
+    void forecast.load();
+    return {
+        title: host,
+        feeds: [record, outages, planned, monitors, events],
+        draw: (summary) => fed(record, ({ host: now }) => [
+            drawHeading(now),
+            drawWait(now),
+            now.findings.length > 0 && section("Findings", null, now.findings.map(drawFinding)),
+            Boolean(outages.data?.failures.length || planned.data?.work.length) &&
+                section("Recoveries and planned work",
+                    h("a", { href: address("recoveries", { host, since: "30d" }) }, "Earlier"),
+                    fed(outages, ({ failures }) => failures.map(
+                        (failure) => drawFailure(failure, { maxInstances: MAX_INSTANCES }))),
+                    fed(planned, ({ work }) => work.map((one) => drawWork(one, MAX_INSTANCES)))),
+            drawDown(now),
+            section("Instances and what-if", loadButton(forecast, "Try again"), isOutdated(now)
+                ? nothing("The host's state has changed. Refresh to list its instances again.")
+                : fed(forecast, (answer) => drawForecast(answer, summary))),
+            section("Monitors", null, fed(monitors, drawMonitors)),
+            section("Latest events", h("a", { href: address("history", { host }) }, "All"),
+                    fed(events, drawEvents)),
+        ]),
+    };
+}

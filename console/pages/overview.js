@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+// The first screen: is anything down, what needs me, and am I protected?
+
+import { queryText } from "../api.js";
+import { h } from "../dom.js";
+import { Feed, summaryFeed } from "../feed.js";
+import { count, number } from "../format.js";
+import { drawRemedy } from "../remedies.js";
+import { drawHosts } from "../tiles.js";
+import { drawFailure, drawWork } from "../timeline.js";
+import { LEVEL_TONES, address, fed, section, time } from "../widgets.js";
+
+const MAX_NEEDS = 4;
+const MAX_CARDS = 3;
+const MAX_INSTANCES = 6;
+
+/** @typedef {{tone: Tone, answer: string, text: string}} Answer */
+
+/** @type {Answer} */
+const UNKNOWN = { tone: "ignored", answer: "Unknown", text: "There is no contact." };
+
+/** @param {Summary} summary @returns {Answer} */
+function whatIsDown({ down, states, engines }) {
+    const nFailed = states.suspect + states.fencing + states.evacuating;
+    const { text } = down;
+
+    if (down.instances > 0) {
+        return { tone: "failed", answer: count(down.instances, "instance"), text };
+    }
+    if (nFailed > 0 || down.hosts_not_counted > 0) {
+        return { tone: "failed", answer: count(Math.max(nFailed, down.hosts_not_counted), "host"),
+                 text };
+    }
+    if (down.hosts_silent > 0 || down.left_down > 0) {
+        return { tone: "held", answer: "Possibly", text };
+    }
+    if (engines === 0) {
+        return { ...UNKNOWN, text: "No engine runs, so failures are not followed." };
+    }
+    return states.down > 0 ? { tone: "held", answer: count(states.down, "host"), text }
+                           : { tone: "done", answer: "Nothing", text };
+}
+
+/** @param {Summary} summary @returns {Answer} */
+function whatNeedsYou({ needs, needs_total: n, findings_current: areCurrent, recoveries }) {
+    if (n > 0) {
+        return { tone: LEVEL_TONES[needs[0].level], answer: count(n, "thing"),
+                 text: `${needs[0].title}${n > 1 ? `, and ${number(n - 1)} more` : ""}.` };
+    }
+    if (!areCurrent) {
+        return { ...UNKNOWN, text: "No engine keeps the findings current." };
+    }
+    return { tone: "done", answer: "Nothing", text: recoveries > 0
+        ? "The engine is recovering by itself." : "No recovery waits for you." };
+}
+
+/** @type {Record<Summary["protection"]["state"], [Tone, string]>} */
+const PROTECTION = { protected: ["done", "Yes"], not_verified: ["ignored", "Not verified"],
+                     partial: ["held", "Partly"], unprotected: ["failed", "No"],
+                     unknown: ["ignored", "Unknown"] };
+
+/** @param {Summary} summary @returns {Answer} */
+export function howProtected({ protection }) {
+    const [tone, answer] = PROTECTION[protection.state];
+
+    return { tone, answer, text: protection.text };
+}
+
+/** @param {string} question @param {Answer} known @param {string} href */
+export function drawAnswer(question, known, href) {
+    const { tone, answer, text } = summaryFeed.isCurrent() ? known : UNKNOWN;
+
+    return h("a.card.answer", { class: tone, href }, h("span.question", null, question),
+             h("b.tone", null, answer), h("span.soft", null, text));
+}
+
+/** @param {Need} need */
+export function drawNeed(need) {
+    const href = need.kind === "finding" || need.host === null
+        ? address("protection") : address("host", { name: need.host });
+
+    return h("article.card.marked.need", { class: LEVEL_TONES[need.level] },
+        h("div.head", null, h("h3", null, h("a.plain", { href }, need.title)),
+          need.since !== null && h("small", null, "since ", time(need.since))),
+        need.text !== null && h("p", null, need.text),
+        drawRemedy(need, need.actions));
+}
+
+/** @param {Summary} summary @param {boolean} isAll @returns {Child} */
+function drawNeeds({ needs, needs_total: n }, isAll) {
+    const shown = isAll ? needs : needs.slice(0, MAX_NEEDS);
+
+    return n > 0 && section("What needs you", n > shown.length && (isAll
+        ? h("a", { href: address("protection") }, "All findings")
+        : h("a", { href: address("", { needs: "all" }) }, `${number(n - shown.length)} more`)),
+        shown.map(drawNeed));
+}
+
+/** @param {Record<string, string>} query @returns {View} */
+export function openOverview(query) {
+    /** @type {Feed<Failures>} */
+    const recent = new Feed(`outages${queryText({ since: "1h", limit: MAX_CARDS })}`);
+    const filter = { ...query };
+
+    return {
+        title: "Overview",
+        feeds: [recent],
+        draw: (summary) => [
+            h("h1.unseen", null, "Overview"),
+            h("div.answers", { key: "answers" },
+                drawAnswer("Is anything down?", whatIsDown(summary), address("recoveries")),
+                drawAnswer("What needs you?", whatNeedsYou(summary), address("", { needs: "all" })),
+                drawAnswer("Are you protected?", howProtected(summary), address("protection"))),
+            drawNeeds(summary, query.needs === "all"),
+            // A long list of hosts would push these out of sight; a short one comes first.
+            (summary.segments.length > MAX_CARDS ? [0, 1] : [1, 0]).map((part) => part === 1
+                ? drawHosts(summary, filter)
+                : (summary.work.length > 0 || Boolean(recent.data?.failures.length)) &&
+                    section("Recoveries and planned work",
+                        h("a", { href: address("recoveries") }, "All"),
+                        summary.work.slice(0, MAX_CARDS).map(
+                            (work) => drawWork(work, MAX_INSTANCES)),
+                        fed(recent, ({ failures }) => failures.map((failure) =>
+                            drawFailure(failure, { maxInstances: MAX_INSTANCES }))))),
+        ],
+    };
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+// What to do about something: the advice, the command, and its button. Findings have one too.
+
+import { commandButton } from "./dialog.js";
+import { h } from "./dom.js";
+import { summaryFeed } from "./feed.js";
+import { moment, words } from "./format.js";
+import { LEVEL_TONES, commandLine, hostLink, name, pill, time } from "./widgets.js";
+
+/**
+ * Binds an action to the failure that the page shows for its host. The API refuses it once the
+ * host has another.
+ * @param {Action} action @returns {Action}
+ */
+function forShownFailure(action) {
+    for (const segment of action.failure_id === undefined ? summaryFeed.data?.segments ?? [] : []) {
+        const tile = segment.hosts.find((host) => host.name === action.host);
+
+        if (tile !== undefined) {
+            return { ...action, failure_id: tile.failure_id };
+        }
+    }
+    return action;
+}
+
+/**
+ * @param {{advice: string | null, command?: string | null}} remedy
+ * @param {(Action | null)[]} actions
+ * @param {Child} [more] further buttons
+ * @returns {Child}
+ */
+export function drawRemedy({ advice, command }, actions, more) {
+    return [
+        advice !== null && h("p", null, h("strong", null, "To do: "), advice, command && ":"),
+        h("div.remedy", null, command && commandLine(command), h("div.buttons", null,
+            actions.map((action) => action !== null &&
+                commandButton(forShownFailure(action), { isRemedy: true })), more)),
+    ];
+}
+
+/** @param {Finding} finding @returns {Child} */
+export function drawFinding(finding) {
+    const { acknowledged, host, segment } = finding;
+    const tone = acknowledged === null ? LEVEL_TONES[finding.level] : "ignored";
+
+    return h("article.card.marked", { class: tone },
+        h("div.head", null,
+            h("h3", null, words(finding.name), host !== null ? [" on ", hostLink(host)]
+                : segment !== null && [" in ", name(segment)]),
+            h("span.soft", null, finding.since !== null && ["since ", time(finding.since), " "],
+              pill(tone, acknowledged === null ? finding.level : "acknowledged"))),
+        h("p", null, finding.text),
+        acknowledged !== null && h("p.soft", null, "Acknowledged by ", name(acknowledged.user),
+            acknowledged.until !== null && ` until ${moment(acknowledged.until)}`, ": ",
+            name(acknowledged.reason)),
+        drawRemedy({ advice: finding.remedy }, finding.actions, commandButton({
+            command: acknowledged === null ? "finding acknowledge" : "finding unacknowledge",
+            finding: finding.name, host })));
+}

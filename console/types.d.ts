@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the console reads of the routes below /ops/v1. GET /ops/v1/openapi.json has all of it.
+
+/** UTC without a zone: "2027-01-01T09:00:00.000000". */
+type Time = string;
+type Level = "critical" | "problem" | "warning";
+type HostState = "in_service" | "suspect" | "fencing" | "evacuating" | "down" | "returning" |
+    "degraded" | "maintenance";
+
+/** A command of masakari-manage, and what it is for. */
+interface Action {
+    command: string;
+    host?: string | null;
+    segment?: string | null;
+    instance?: string | null;
+    value?: string | null;
+    // The console adds these.
+    instance_name?: string | null;
+    failure_id?: string | null;
+    finding?: string;
+    work?: string;
+}
+
+interface Caller {
+    user: string | null;
+    project: string | null;
+    rules: Record<string, boolean>;
+}
+
+interface Need {
+    kind: "host" | "instance" | "finding";
+    level: Level;
+    title: string;
+    text: string | null;
+    advice: string | null;
+    command: string | null;
+    actions: Action[];
+    host: string | null;
+    finding: string | null;
+    since: Time | null;
+}
+
+interface Tile {
+    name: string;
+    state: HostState;
+    reserved: boolean;
+    missing: boolean;
+    verified: boolean;
+    needs_operator: boolean;
+    finding: Level | null;
+    failure_id: string | null;
+    down: number;
+    instances: number | null;
+    unprotected: number | null;
+}
+
+interface Segment {
+    name: string;
+    enabled: boolean;
+    paused: boolean;
+    hosts: Tile[];
+}
+
+interface Pause {
+    segment: string | null;
+    user: string;
+    reason: string | null;
+    since: Time;
+    until: Time | null;
+}
+
+interface Summary {
+    time: Time;
+    backend: "nova" | "libvirt";
+    engines: number;
+    findings_current: boolean;
+    down: { instances: number; hosts_not_counted: number; hosts_silent: number; left_down: number;
+            text: string };
+    needs: Need[];
+    needs_total: number;
+    protection: { state: "protected" | "not_verified" | "partial" | "unprotected" | "unknown";
+                  text: string; instances: number | null; protected: number | null };
+    findings: Record<Level | "acknowledged", number>;
+    states: Record<HostState, number>;
+    segments: Segment[];
+    pauses: Pause[];
+    work: Work[];
+    recoveries: number;
+}
+
+interface Finding {
+    name: string;
+    level: Level;
+    host: string | null;
+    segment: string | null;
+    text: string;
+    remedy: string | null;
+    actions: Action[];
+    since: Time | null;
+    acknowledged: { user: string; reason: string; until: Time | null } | null;
+}
+
+interface Host {
+    name: string;
+    segment: string | null;
+    reserved: boolean;
+    state: HostState;
+    since: Time | null;
+    cause: string | null;
+    missing_since: Time | null;
+    verified: boolean;
+    may_run_twice: boolean;
+    failure_id: string | null;
+    waits_for: string | null;
+    reason: string | null;
+    until: Time | null;
+    advice: string | null;
+    command: string | null;
+    action: Action | null;
+    storage: { lost_since: Time | null; problem: string | null; reason: string | null };
+    down: { uuid: string; name: string | null; state: string; since: Time | null;
+            reason: string | null }[];
+    findings: Finding[];
+}
+
+interface Instance {
+    uuid: string;
+    name: string | null;
+    host: string;
+    wanted: "running" | "stopped" | "error";
+    restarted_after_crash: boolean;
+    outcome: "recovered" | "uncertain" | "stays";
+    target: string | null;
+    reason: string | null;
+    text: string | null;
+    down: string | null;
+    down_text: string | null;
+}
+
+interface Page {
+    next_marker: string | null;
+}
+
+interface Forecast extends Page {
+    instances: Instance[];
+    notes: string[];
+}
+
+interface Monitor {
+    host: string | null;
+    monitor: string;
+    version: string;
+    state: string;
+    last_contact: Time;
+    problems: { cause: string }[];
+}
+
+interface Outage {
+    uuid: string;
+    name: string | null;
+    result: "down" | "back" | "left_down" | "not_needed" | "unknown";
+    failed_at: Time;
+    running_at: Time | null;
+    outage_seconds: number | null;
+    moved_to: string | null;
+    reason: string | null;
+}
+
+interface Failure {
+    title: string;
+    host: string;
+    result: "needs_operator" | "open" | "left_down" | "unknown" | "recovered" | "false_alarm" |
+        "nothing_to_recover";
+    began_at: Time;
+    ended_at: Time | null;
+    reason: string | null;
+    advice: string | null;
+    command: string | null;
+    action: Action | null;
+    steps: { name: string; note: string | null; began_at: Time; ended_at: Time | null;
+             hold: boolean; failed: boolean }[];
+    instances: Outage[];
+}
+
+interface Failures extends Page {
+    failures: Failure[];
+}
+
+interface WorkStep {
+    instance: string;
+    name: string;
+    action: "migrate" | "relocate" | "start" | "shut_down" | "power_off";
+    state: "pending" | "ongoing" | "done" | "skipped" | "failed";
+    target: string | null;
+    message: string | null;
+    began_at: Time | null;
+    ended_at: Time | null;
+}
+
+interface Work {
+    id: string;
+    kind: "drain" | "move_back" | "power_on" | "move" | "start" | "stop";
+    host: string;
+    user: string;
+    since: Time;
+    state: "open" | "done" | "failed" | "cancelled";
+    cancelled_by: string | null;
+    reason: string | null;
+    steps: WorkStep[];
+}
+
+interface Events extends Page {
+    events: { time: Time; kind: string; host: string | null; text: string }[];
+}
+
+/** The answer to a command. */
+interface Outcome {
+    result: "done" | "unchanged" | "dry_run" | "accepted" | "pending";
+    messages: string[];
+    warning: string | null;
+    follow: string | null;
+}
+
+/** The class that gives an element its colour. Only "done" is green. */
+type Tone = "done" | "running" | "held" | "failed" | "ignored" | "step";
+
+/** What h() takes as content. Text is always shown as text. */
+type Child = JSX.Element | string | number | boolean | null | undefined | Child[];
+
+/** A page of the console, from the moment that it is opened. */
+interface View {
+    title: string;
+    /** What is polled while it is shown. These routes answer from the database alone. */
+    feeds: { load(): Promise<void> }[];
+    draw(summary: Summary): Child;
+}
