@@ -118,6 +118,7 @@ class Rest:
         self.host = host
         self.prefix = prefix
         self.address = address
+        self.token = NOAUTH_HEADERS["X-Auth-Token"]
 
     def connection(self, timeout):
         """A connection to the API that its caller closes."""
@@ -132,8 +133,8 @@ class Rest:
         A path that starts with "//" is used without the prefix."""
         connection = self.connection(timeout)
         data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
-        sent = {**NOAUTH_HEADERS, **({"Content-Type": "application/json"} if data else {}),
-                **(headers or {})}
+        sent = {**NOAUTH_HEADERS, "X-Auth-Token": self.token,
+                **({"Content-Type": "application/json"} if data else {}), **(headers or {})}
         target = path[1:] if path.startswith("//") else self.prefix + path
         try:
             connection.request(method, target, body=data, headers=sent)
@@ -268,6 +269,16 @@ class Services:
         self.manage("db", "sync", build=build)
         if is_new and not path.with_name(f"{path.name}-wal").exists():
             NEW_DATABASES[build] = path.stat().st_mode, path.read_bytes()
+
+    def token(self, name, role, host=None):
+        """A new token of masakari-manage."""
+        return self.manage("token", "create", name, "--role", role,
+                           *(["--host", host] if host else [])).stdout.strip()
+
+    def use_tokens(self, operator="operator"):
+        """After db_sync() and before api(): callers need a token, and `rest` has an operator's."""
+        self.options["DEFAULT"]["auth_strategy"] = "token"
+        self.rest.token = self.token(operator, "operator")
 
     def api(self, **kwargs):
         """Starts masakari-api."""
