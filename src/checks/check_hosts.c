@@ -94,7 +94,7 @@ static void
 judge_pause(const MskPause *pause, MskWallTime now, GPtrArray *findings)
 {
     g_autofree char *scope = msk_pause_scope(pause);
-    g_autofree char *end = msk_pause_end(pause);
+    g_autofree char *end = msk_pause_terms(pause);
     g_autofree char *since = msk_date_text((MskWallTime){pause->since_us});
     g_autofree char *command = msk_resume_command(pause);
     g_autofree char *remedy = g_strconcat("when the planned work is done, run: ", command, NULL);

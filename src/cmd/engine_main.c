@@ -3,7 +3,7 @@
 /*
  * masakari-engine: runs the recoveries that notifications ask for.
  *
- *   config ─▶ store, cloud ─▶ engine, checks ─▶ main loop ─▶ drain
+ *   config ─▶ store, cloud ─▶ engine, checks, commands ─▶ main loop ─▶ drain
  */
 
 #include "bus/event_notifier.h"
@@ -13,6 +13,7 @@
 #include "fence/agent_options.h"
 #include "fence/device_check.h"
 #include "fence/fence_file.h"
+#include "operate/commands/runner.h"
 #include "program/compute_new.h"
 #include "program/metrics_endpoint.h"
 #include "program/options.h"
@@ -28,6 +29,7 @@ typedef struct {
     MskEngine *engine; /* owned by @service */
     MskEngineService *service;
     MskBackgroundChecks *checks; /* (nullable) */
+    MskCommandRunner *commands;
     MskHttpServer *metrics;      /* (nullable) */
 } Engine;
 
@@ -35,7 +37,7 @@ static void
 engine_main_free(Engine *self)
 {
     msk_background_checks_stop(self->checks);
-    if (!msk_engine_service_free(self->service)) {
+    if (!msk_command_runner_free(self->commands) || !msk_engine_service_free(self->service)) {
         return;
     }
     msk_http_server_free(self->metrics);
@@ -103,6 +105,7 @@ start(MskProgram *program, GError **error)
         return false;
     }
     self->checks = msk_background_checks_start(config, msk_engine_store(self->engine));
+    self->commands = msk_command_runner_new(config, msk_engine_store(self->engine), self->events);
     msk_program_set_data(program, g_steal_pointer(&self));
     return true;
 }
@@ -139,6 +142,7 @@ reload(MskProgram *program, const MskConfig *old)
     (void) old;
     msk_engine_reload(self->engine, config);
     msk_background_checks_reload(self->checks, config);
+    msk_command_runner_reload(self->commands, config);
 }
 
 static void
@@ -146,6 +150,7 @@ drain(MskProgram *program)
 {
     const Engine *self = msk_program_data(program);
 
+    msk_command_runner_drain(self->commands);
     msk_engine_service_drain(self->service, msk_program_drained, program);
 }
 

@@ -2,42 +2,14 @@
 #include "manage/call.h"
 
 #include "base/error.h"
-#include "base/log.h"
 #include "base/text.h"
 #include "config/log_mask.h"
-#include "store/records/claims.h"
-#include "store/records/event_rows.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #define MAX_USER_NAME 255
-
-const MskInventory *
-msk_manage_inventory(MskCommandCall *self, GError **error)
-{
-    MskInventory *inventory = &self->inventory;
-
-    if (inventory->events.notifier != NULL) {
-        return inventory;
-    }
-    inventory->store = msk_command_store(self, error);
-    if (inventory->store == NULL) {
-        return NULL;
-    }
-    g_autofree char *uuid = g_uuid_string_random();
-
-    self->request_id = g_strconcat("req-", uuid, NULL);
-    inventory->events.context = (MskRpcContext){
-        .user_name = msk_manage_user(),
-        .request_id = self->request_id,
-        .time_us = g_get_real_time(),
-    };
-    /* Listeners select these events by their publisher, which upstream is always the API. */
-    inventory->events.notifier = msk_event_notifier_new(self->config, "masakari-api", error);
-    return inventory->events.notifier != NULL ? inventory : NULL;
-}
 
 const char *
 msk_manage_user(void)
@@ -51,20 +23,25 @@ msk_manage_user(void)
     return g_intern_string(valid);
 }
 
-bool
-msk_manage_confirm(const MskCommandCall *self, GError **error, const char *warning_format, ...)
+MskActor
+msk_manage_actor(MskCommandCall *self)
 {
-    va_list arguments;
+    if (self->request_id == NULL) {
+        g_autofree char *uuid = g_uuid_string_random();
+
+        self->request_id = g_strconcat("req-", uuid, NULL);
+    }
+    return (MskActor){.name = msk_manage_user(),
+                      .door = MSK_DOOR_MANAGE,
+                      .request_id = self->request_id,
+                      .reason = msk_command_option(self, "--reason", NULL)};
+}
+
+bool
+msk_manage_confirm(const char *warning, GError **error)
+{
     char answer[16] = "";
 
-    if (msk_command_flag(self, "--yes")) {
-        return true;
-    }
-    va_start(arguments, warning_format);
-    g_autofree char *text = g_strdup_vprintf(warning_format, arguments);
-    g_autofree char *warning = msk_printable(text);
-
-    va_end(arguments);
     /* In a script, standard input belongs to the script. */
     if (isatty(STDIN_FILENO) == 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -99,69 +76,15 @@ msk_manage_say(GError **error, const char *format, ...)
     return true;
 }
 
-MskEvent *
-msk_manage_event(const char *const *words)
-{
-    g_autoptr(GString) command = g_string_new(NULL);
-
-    for (; *words != NULL; words++) {
-        g_autofree char *word = msk_quoted(*words);
-
-        g_string_append_printf(command, "%s%s", command->len > 0 ? " " : "", word);
-    }
-    return msk_event_new(MSK_EVENT_COMMAND,
-                         MSK_DETAILS("user", msk_manage_user(), "command", command->str));
-}
-
 bool
-msk_manage_record(MskCommandCall *self, const char *const *words, GError **error)
+msk_manage_print_json(json_t *value, GError **error)
 {
-    g_autoptr(MskEvent) event = msk_manage_event(words);
+    json_auto_t *owned = value;
 
-    if (msk_store_event_add(self->store, event, error) != MSK_STORE_DONE) {
-        g_prefix_error(error, "the command was carried out, but could not be recorded: ");
+    if (json_dumpf(owned, stdout, JSON_INDENT(2) | JSON_ENSURE_ASCII) != 0 ||
+        putchar('\n') == EOF || fflush(stdout) != 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE, "cannot write to standard output");
         return false;
-    }
-    return true;
-}
-
-static void
-say_progress(const char *line)
-{
-    (void) msk_manage_say(NULL, "%s", line); /* the last line of the command is checked */
-}
-
-MskOperatorContext *
-msk_manage_operator(MskCommandCall *call, MskOperator *ret, GError **error)
-{
-    const MskInventory *inventory = msk_manage_inventory(call, error);
-
-    if (inventory == NULL) {
-        return NULL;
-    }
-    MskOperatorContext *opened =
-        msk_operator_context_new(call->config, inventory->store, inventory->events.notifier, error);
-
-    if (opened == NULL) {
-        (void) msk_command_failed(error);
-        return NULL;
-    }
-    msk_log_set_level(MSK_LOG_WARNING); /* the command says itself what it does */
-    *ret = (MskOperator){&opened->context, msk_manage_user(), say_progress};
-    return opened;
-}
-
-bool
-msk_manage_has_engine(MskCommandCall *call, bool *ret, GError **error)
-{
-    g_autoptr(GPtrArray) engines = NULL;
-
-    if (msk_store_engine_list(call->store, &engines, error) != MSK_STORE_DONE) {
-        return false;
-    }
-    *ret = false;
-    for (unsigned i = 0; i < engines->len; i++) {
-        *ret = *ret || ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0;
     }
     return true;
 }

@@ -7,8 +7,10 @@
 
 #include "base/error.h"
 #include "base/log.h"
+#include "operate/commands/operation.h"
 #include "program/service_options.h"
 #include "store/db/store_options.h"
+#include "store/records/event_rows.h"
 #include "store/records/purge.h"
 #include "store/records/upgrade.h"
 
@@ -58,6 +60,35 @@ check_purge(int64_t age_days, int64_t max_rows, GError **error)
     return wrong == NULL;
 }
 
+/* Afterwards, because a purge has many transactions and could remove its own event. */
+static bool
+record_purge(MskCommandCall *call, int64_t age_days, int64_t max_rows, GError **error)
+{
+    const MskActor actor = msk_manage_actor(call);
+    g_autofree char *words = g_strdup_printf(
+        "db purge --age_in_days %" PRId64 " --max_rows %" PRId64, age_days, max_rows);
+    g_autoptr(MskEvent) event =
+        msk_event_new_by(&actor, MSK_EVENT_COMMAND, MSK_DETAILS("command", words));
+
+    if (msk_store_event_add(call->store, event, error) != MSK_STORE_DONE) {
+        g_prefix_error(error, "the rows were removed, but that could not be recorded: ");
+        return false;
+    }
+    return true;
+}
+
+static bool
+print_purge(MskCommandCall *call, const int64_t removed[MSK_PURGED_TABLES], GError **error)
+{
+    g_auto(MskOperation) op = {.command = call->command->name, .actor = msk_manage_actor(call)};
+
+    for (size_t i = 0; i < MSK_PURGED_TABLES; i++) {
+        msk_operation_say(&op, "Removed %" PRId64 " rows from %s.", removed[i],
+                          msk_store_purged_table(i));
+    }
+    return msk_manage_print_json(msk_operation_answer(&op), error);
+}
+
 bool
 msk_manage_db_purge(MskCommandCall *call, GError **error)
 {
@@ -68,7 +99,8 @@ msk_manage_db_purge(MskCommandCall *call, GError **error)
 
     if (!msk_command_int_option(call, "--age_in_days", &age_days, error) ||
         !msk_command_int_option(call, "--max_rows", &max_rows, error) ||
-        !check_purge(age_days, max_rows, error)) {
+        !check_purge(age_days, max_rows, error) ||
+ !msk_check_reason(msk_command_option(call, "--reason", NULL), error)) {
         return false;
     }
     MskStore *store = msk_command_store(call, error);
@@ -84,5 +116,9 @@ msk_manage_db_purge(MskCommandCall *call, GError **error)
                  age_days, msk_store_purged_table(i));
     }
     log_info("%" PRId64 " rows removed", total);
-    return ok;
+    /* What a failed purge has removed stays removed. */
+    bool is_recorded = (ok || total > 0) && record_purge(call, age_days, max_rows, ok ? error : NULL);
+
+    return ok && is_recorded &&
+           (!msk_command_flag(call, "--json") || print_purge(call, removed, error));
 }

@@ -4,6 +4,14 @@ operate_views = files(
 )
 
 operate_commands = files(
+  'commands/delegation.c',
+  'commands/finding_commands.c',
+  'commands/host_commands.c',
+  'commands/inventory_commands.c',
+  'commands/operation.c',
+  'commands/recovery_commands.c',
+  'commands/runner.c',
+  'commands/work_commands.c',
 )
 
 operate = static_library('operate', operate_views, operate_commands,

@@ -8,7 +8,7 @@
 void
 msk_command_call_clear(MskCommandCall *self)
 {
-    msk_event_notifier_free(self->inventory.events.notifier);
+    msk_event_notifier_free(self->events);
     msk_store_free(self->store);
     g_free(self->request_id);
     g_clear_pointer(&self->options, g_hash_table_unref);

@@ -14,8 +14,11 @@
 #define MSK_COMMAND_MAX_ARGUMENTS 2
 #define MSK_COMMAND_MAX_OPTIONS   8
 
+typedef struct MskCommand MskCommand;
+
 typedef struct {
     MskProgram *program;
+    const MskCommand *command;
     MskConfig *config;
     char **arguments;    /* the positional ones, in valid UTF-8; NULL-terminated */
     GHashTable *options; /* "--name" to its value; "" for a flag */
@@ -23,7 +26,7 @@ typedef struct {
 
     /* Opened on first use. */
     MskStore *store;
-    MskInventory inventory;
+    MskEventNotifier *events;
     char *request_id;
 } MskCommandCall;
 
@@ -32,7 +35,7 @@ typedef struct {
     const char *help;
 } MskCommandOption;
 
-typedef struct {
+struct MskCommand {
     const char *name; /* one or two words: "hosts", "host add" */
     /* As the help shows them: "HOST" is required, "[VERSION]" optional, "HOST..." one or more, and
      * "on|off" one of these words. "HOST|INSTANCE", in capitals, is any word. */
@@ -42,7 +45,7 @@ typedef struct {
     const char *help;    /* (nullable) the sentences that follow it in the command's own help */
     const char *example; /* (nullable) what follows the name; NULL if the name alone is one */
     bool (*run)(MskCommandCall *call, GError **error);
-} MskCommand;
+};
 
 /* What operators type, and the command of the other program that does it. */
 typedef struct {

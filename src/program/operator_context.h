@@ -5,7 +5,7 @@
 
 #include "engine/core/context.h"
 
-typedef struct {
+typedef struct MskOperatorContext {
     MskRecoveryContext context;
     MskEngineSettings settings;
     _Atomic int64_t lease_until_us;

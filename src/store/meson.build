@@ -8,11 +8,11 @@ common_steps = ['0001-8f848eb45d03', '0002-8bdf5929c5a6', '0003-13adff5efb9a', '
 foreach kind, own_steps : {
   'sqlite': ['0007-guests', '0008-indexes', '0009-states', '0010-converted', '0011-down-instances',
              '0012-records', '0013-placements', '0014-work', '0015-storage', '0016-monitors',
-             '0017-findings', '0018-devices', '0019-messages'],
+             '0017-findings', '0018-devices', '0019-messages', '0023-requests'],
   'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted',
               '0012-down-instances', '0013-records', '0014-placements', '0015-work',
               '0016-storage', '0017-monitors', '0018-findings', '0019-devices',
-              '0020-messages'],
+              '0020-messages', '0024-requests'],
 }
   steps = []
   foreach step : common_steps + own_steps
@@ -39,7 +39,8 @@ store = static_library('store',
   'records/lease_watch.c', 'records/moves.c', 'records/notification_create.c',
   'records/notification_end.c', 'records/pauses.c', 'records/placements.c', 'records/progress.c',
   'records/progress_rows.c', 'records/purge.c', 'records/record_change.c',
-  'records/record_clock.c', 'records/reserved_hosts.c', 'records/storage_report.c',
+  'records/record_clock.c', 'records/requests.c',
+  'records/reserved_hosts.c', 'records/storage_report.c',
   'records/storage_reports.c', 'records/upgrade.c', 'records/work.c', 'tables/host.c',
   'tables/host_rows.c', 'tables/list_query.c', 'tables/notification.c',
   'tables/notification_rows.c', 'tables/notification_status.c', 'tables/queue_rows.c',
@@ -57,6 +58,7 @@ foreach name : [
     'records/growth', 'records/host_states', 'records/instance_record', 'records/instance_records',
     'records/lease_watch', 'records/pauses', 'records/placements', 'records/progress',
     'records/progress_rows', 'records/purge', 'records/record_clock', 'records/reserved_hosts',
+    'records/requests',
     'records/storage_reports', 'records/upgrade', 'tables/host', 'tables/host_rows',
     'tables/list_query', 'tables/notification', 'tables/notification_rows', 'tables/queue_rows',
     'tables/segment', 'tables/segment_rows', 'tables/vmove', 'tables/vmove_rows']

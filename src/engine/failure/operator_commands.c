@@ -48,34 +48,100 @@ say(const MskOperator *self, const MskHostRecord *status, const char *text)
     g_autofree char *line = g_strdup_printf("Host %s: %s.", status->host->name, text);
 
     if (self->say != NULL) {
-        self->say(line);
+        self->say(line, self->say_data);
     }
+}
+
+typedef struct {
+    const MskActor *actor;
+    MskRecordChanger changer;
+    void *data;
+    GError **refusal;
+} SignedChange;
+
+/* A transaction may run more than once. */
+static bool
+change_and_sign(MskRecordChange *change, void *data)
+{
+    const SignedChange *self = data;
+
+    g_clear_error(self->refusal);
+    change->user = self->actor->name;
+    if (!self->changer(change, self->data)) {
+        return false;
+    }
+    for (unsigned i = 0; i < change->events->len; i++) {
+        msk_event_set_actor(g_ptr_array_index(change->events, i), self->actor);
+    }
+    return true;
+}
+
+bool
+msk_operator_change(const MskOperator *self, const MskRecordScope *scope, const char *host,
+                    MskRecordChanger changer, void *data, GError **refusal, GError **error)
+{
+    SignedChange change = {&self->actor, changer, data, refusal};
+    MskStoreResult result =
+        msk_records_change(self->context, NULL, scope, change_and_sign, &change, NULL, error);
+
+    if (result == MSK_STORE_IN_USE) {
+        g_propagate_error(error, g_steal_pointer(refusal));
+    } else if (result == MSK_STORE_NOT_FOUND) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "host %s has just been removed by another operator", host);
+    }
+    g_clear_error(refusal);
+    return result == MSK_STORE_DONE;
 }
 
 static bool
 store(const MskHost *host, MskRecordChanger changer, Command *command, GError **error)
 {
     const MskRecordScope scope = {.host_uuid = host->uuid, .instance_uuid = command->instance_uuid};
-    MskStoreResult result =
-        msk_records_change(command->who->context, NULL, &scope, changer, command, NULL, error);
 
-    if (result == MSK_STORE_IN_USE) {
-        g_propagate_error(error, g_steal_pointer(&command->refusal));
-    } else if (result == MSK_STORE_NOT_FOUND) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "host %s has just been removed by another operator", host->name);
-    }
-    g_clear_error(&command->refusal);
-    return result == MSK_STORE_DONE;
+    return msk_operator_change(command->who, &scope, host->name, changer, command,
+                               &command->refusal, error);
 }
 
-/* Begins a transaction of a command, which may run more than once. */
 static GError **
-begin(MskRecordChange *change, Command *command)
+refusal_of(void *command)
 {
-    change->user = command->who->user;
-    g_clear_error(&command->refusal);
-    return &command->refusal;
+    return &((Command *) command)->refusal;
+}
+
+/* A change that leads to no other state still has to name its operator. Returns: true. */
+static bool
+store_command(MskRecordChange *change, void *data)
+{
+    const char *words = ((const Command *) data)->who->command;
+
+    if (change->events->len == 0 && words != NULL) {
+        msk_record_change_add_event(change, MSK_EVENT_COMMAND, MSK_DETAILS("command", words));
+    }
+    return true;
+}
+
+bool
+msk_check_failure(const MskHostRecord *status, const char *failure_id, GError **error)
+{
+    g_autofree char *present = msk_host_failure_id(status);
+
+    return g_strcmp0(present, failure_id) == 0 ||
+           refuse(status, error,
+                  "%s since the state that this request was made for; nothing was changed. Check "
+                  "its present state, and decide again",
+                  present == NULL      ? "has come back"
+                  : failure_id == NULL ? "has gone missing"
+                                       : "has failed anew");
+}
+
+/* The host can come back and fail again while a command watches it. */
+static bool
+is_same_failure(const MskHostRecord *status, Command *command)
+{
+    const char *failure_id = command->who->failure_id;
+
+    return failure_id == NULL || msk_check_failure(status, failure_id, &command->refusal);
 }
 
 static void
@@ -224,11 +290,17 @@ check_no_engine(const MskOperator *self, const MskHostRecord *status, GError **e
 }
 
 bool
+msk_check_confirmable(const MskHostRecord *status, GError **error)
+{
+    return can_be_confirmed(status, (MskRecordTime){g_get_real_time() + status->ahead_us}, error);
+}
+
+bool
 msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
     bool checks_in = false;
 
-    if (!can_be_confirmed(status, (MskRecordTime){g_get_real_time() + status->ahead_us}, error) ||
+    if (!msk_check_confirmable(status, error) ||
         !check_no_engine(self, status, error) ||
         !check_no_check_in(self, status, &checks_in, error)) {
         return false;
@@ -271,7 +343,7 @@ advance(const Command *command, MskRecordChange *change)
 static bool
 store_confirmation(MskRecordChange *change, void *data)
 {
-    if (!can_be_confirmed(change->host, change->now, begin(change, data))) {
+    if (!can_be_confirmed(change->host, change->now, refusal_of(data)) || !is_same_failure(change->host, data)) {
         return false;
     }
     MskProof proof = msk_proof_make(MSK_PROOF_CONFIRMED, change->user, change->now.us);
@@ -344,7 +416,7 @@ msk_check_fence(const MskOperator *self, const MskHostRecord *status, GError **e
 static bool
 store_fence_request(MskRecordChange *change, void *data)
 {
-    if (!can_be_fenced(change->host, begin(change, data))) {
+    if (!can_be_fenced(change->host, refusal_of(data))) {
         return false;
     }
     change->host->storage.wish = MSK_LOSS_FENCE;
@@ -374,14 +446,14 @@ msk_has_fence_request(const MskHostRecord *status)
 static bool
 store_withdrawal(MskRecordChange *change, void *data)
 {
-    GError **refusal = begin(change, data);
+    GError **refusal = refusal_of(data);
 
     if (!msk_has_fence_request(change->host)) {
         return refuse(change->host, refusal,
                       "has just changed its state; nothing was changed. Run this command again");
     }
     change->host->storage.wish = MSK_LOSS_KEEP;
-    return true;
+    return store_command(change, data);
 }
 
 bool
@@ -419,7 +491,7 @@ msk_check_release(const MskHostRecord *status, GError **error)
 static bool
 store_release(MskRecordChange *change, void *data)
 {
-    if (!msk_check_release(change->host, begin(change, data))) {
+    if (!msk_check_release(change->host, refusal_of(data)) || !is_same_failure(change->host, data)) {
         return false;
     }
     change->host->wish.is_released = true;
@@ -471,9 +543,8 @@ store_maintenance_end(MskRecordChange *change, void *data)
     MskHostRecord *record = change->host;
 
     if (!record->wish.maintenance) {
-        return refuse(record, begin(change, data), "is not on maintenance any more");
+        return refuse(record, refusal_of(data), "is not on maintenance any more");
     }
-    (void) begin(change, data);
     MskHostState state = record->state;
 
     /* Anything may have been done to the host meanwhile, so it passes the gates again. */
@@ -502,7 +573,7 @@ msk_end_maintenance(const MskOperator *self, const MskHost *host, GError **error
 static bool
 store_giving_up(MskRecordChange *change, void *data)
 {
-    GError **refusal = begin(change, data);
+    GError **refusal = refusal_of(data);
     const MskHostRecord *host = change->host;
     MskInstanceRecord *record = change->instance;
 
@@ -613,7 +684,7 @@ check_no_new_maintenance(const MskHostRecord *record, const Command *command, GE
 static bool
 store_sign_of_life(MskRecordChange *change, void *data)
 {
-    GError **refusal = begin(change, data);
+    GError **refusal = refusal_of(data);
 
     if (!can_return(change->host, data, refusal) ||
         !check_no_new_maintenance(change->host, data, refusal)) {
@@ -629,7 +700,7 @@ store_sign_of_life(MskRecordChange *change, void *data)
 static bool
 store_return(MskRecordChange *change, void *data)
 {
-    GError **refusal = begin(change, data);
+    GError **refusal = refusal_of(data);
     MskHostRecord *record = change->host;
     g_autofree char *cause = g_strconcat(change->user, " took it back", NULL);
 
@@ -649,7 +720,7 @@ store_return(MskRecordChange *change, void *data)
     if (record->wish.maintenance) {
         msk_record_change_set_maintenance(change, false, cause);
     }
-    return true;
+    return store_command(change, data);
 }
 
 static bool
@@ -757,8 +828,8 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
     /* Of a host that is in service, an outage may be all that there is to end. */
     if (!status->attempts.is_claimed && !can_return(status, &command, NULL)) {
         return check_storage(self, status, &has_outage_ended, error) &&
-               (has_outage_ended ||
-                (check_no_drain(self, status, error) && can_return(status, &command, error)));
+               (has_outage_ended ? store(status->host, store_command, &command, error) :
+                check_no_drain(self, status, error) && can_return(status, &command, error));
     }
     if (!check_no_drain(self, status, error) || !can_return(status, &command, error)) {
         return false;

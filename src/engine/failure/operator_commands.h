@@ -2,7 +2,7 @@
 #pragma once
 
 /*
- * operator_commands: what operators can do about a failed host. masakari-manage calls these
+ * operator_commands: what operators can do about a failed host. src/operate calls these
  * functions; the engines find the result in the database. Each checks the host's state in the
  * transaction that changes it, so two operators cannot both succeed.
  *
@@ -12,16 +12,34 @@
  */
 
 #include "engine/core/context.h"
-#include "store/records/host_record.h"
-#include "store/records/instance_record.h"
+#include "store/records/actor.h"
+#include "store/records/record_change.h"
 
 typedef struct {
     const MskRecoveryContext *context;
-    const char *user;
+    MskActor actor;
     /** say: (nullable) tells what is being done, or waited for. */
-    void (*say)(const char *line);
+    void (*say)(const char *line, void *data);
+    void *say_data;
+    /* (nullable) The words of the command, for the event of a change that has no event of its own. */
+    const char *command;
+    /* (nullable) The failure that a confirmation or a release is for; see msk_host_failure_id(). */
+    const char *failure_id;
 } MskOperator;
 
+/**
+ * msk_operator_change: msk_records_change(), whose events name the operator.
+ * @refusal: where @changer says why it returns false. It is cleared before each call of @changer.
+ * @host: the name, for the message if that host was removed.
+ */
+bool msk_operator_change(const MskOperator *self, const MskRecordScope *scope, const char *host,
+                         MskRecordChanger changer, void *data, GError **refusal, GError **error);
+
+/** msk_check_failure: whether the present failure of the host is @failure_id (nullable). */
+bool msk_check_failure(const MskHostRecord *status, const char *failure_id, GError **error);
+
+/** msk_check_confirmable: the part of the following that needs only the record. */
+bool msk_check_confirmable(const MskHostRecord *status, GError **error);
 /** msk_check_confirm_off: whether the command applies, and the host shows no sign of life. With
  *  Nova that can take 20 s. */
 bool msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GError **error);

@@ -323,7 +323,7 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
     }
     if (pause != NULL) {
         g_autofree char *scope = msk_pause_scope(pause);
-        g_autofree char *end = msk_pause_end(pause);
+        g_autofree char *end = msk_pause_terms(pause);
 
         view.pause = g_strdup_printf("%s paused the recovery of %s %s%s", pause->user, scope, end,
                                      pause->segment != NULL

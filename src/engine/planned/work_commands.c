@@ -167,7 +167,6 @@ store_order(MskRecordChange *change, void *data)
 {
     Command *command = data;
 
-    g_clear_error(&command->refusal);
     command->is_on_maintenance = change->host->wish.maintenance;
     if (!check_other_work(command->work, change->open_work, &command->refusal) ||
         !check_records(command, change, &command->refusal)) {
@@ -188,17 +187,9 @@ store(Command *command, MskRecordChanger changer, GError **error)
                                   .place = step != NULL ? step->target : NULL,
                                   .with_work = true,
                                   .is_read_only = command->is_preview};
-    MskStoreResult result =
-        msk_records_change(command->who->context, NULL, &scope, changer, command, NULL, error);
 
-    if (result == MSK_STORE_IN_USE) {
-        g_propagate_error(error, g_steal_pointer(&command->refusal));
-    }
-    g_clear_error(&command->refusal);
-    return result == MSK_STORE_DONE ||
-           (result == MSK_STORE_NOT_FOUND &&
-            refuse(error, "host %s has just been removed by another operator",
-                   command->work->host));
+    return msk_operator_change(command->who, &scope, command->work->host, changer, command,
+                               &command->refusal, error);
 }
 
 /* ---- the commands ------------------------------------------------------------------------ */
@@ -318,7 +309,6 @@ store_cancellation(MskRecordChange *change, void *data)
     MskWork *work = msk_work_find_uuid(change->open_work, command->work->uuid);
     g_autofree char *title = msk_work_title(command->work);
 
-    g_clear_error(&command->refusal);
     if (work == NULL) {
         return refuse(&command->refusal, "the %s has already ended; nothing was changed", title);
     }
@@ -328,7 +318,7 @@ store_cancellation(MskRecordChange *change, void *data)
             "%s has already cancelled the %s; it ends when what is under way has been aborted",
             work->cancelled_by, title);
     }
-    msk_work_store_cancellation(change, work, command->who->user);
+    msk_work_store_cancellation(change, work, command->who->actor.name);
     if (work->engine_uuid == NULL) { /* so there is nothing to undo */
         g_autofree char *reason = g_strconcat(work->cancelled_by, " has cancelled it", NULL);
 

@@ -132,7 +132,7 @@ add_rows(World *self)
 
     self->host->reserved = true;
     ASSERT_DONE(msk_store_host_update(store, self->host, MSK_HOST_RESERVED, error));
-    ASSERT_DONE(msk_store_pause(store, self->segment, 0, "user", &pause, error));
+    ASSERT_DONE(msk_store_pause(store, self->segment, 0, &(MskActor){.name = "user"}, &pause, error));
     msk_pause_free(pause);
     ASSERT_DONE(msk_store_engine_register(store, ENGINE, "a", 3600000, error));
     ASSERT_DONE(msk_store_engine_register(store, SLEEPER, "b", 3600000, error));
@@ -536,7 +536,7 @@ static MskStoreResult
 pause_all(World *self, GError **error)
 {
     MskPause *pause = NULL;
-    MskStoreResult result = msk_store_pause(self->store, NULL, 0, "user", &pause, error);
+    MskStoreResult result = msk_store_pause(self->store, NULL, 0, &(MskActor){.name = "user"}, &pause, error);
 
     msk_pause_free(pause);
     return result;
@@ -547,7 +547,7 @@ resume_all(World *self, GError **error)
 {
     g_autoptr(GPtrArray) ended = NULL;
 
-    return msk_store_resume(self->store, NULL, "user", &ended, error);
+    return msk_store_resume(self->store, NULL, &(MskActor){.name = "user"}, &ended, error);
 }
 
 static MskStoreResult
@@ -579,7 +579,7 @@ list_senders(World *self, GError **error)
 static MskStoreResult
 forget_sender(World *self, GError **error)
 {
-    return msk_store_senders_forget(self->store, "h1", MSK_SENDER_PROCESS_MONITOR, error);
+    return msk_store_senders_forget(self->store, "h1", MSK_SENDER_PROCESS_MONITOR, NULL, error);
 }
 
 static MskStoreResult

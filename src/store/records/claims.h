@@ -4,6 +4,7 @@
 /* claims: how engines share the notifications. */
 
 #include "store/db/store.h"
+#include "store/records/event.h"
 #include "store/records/instance_record.h"
 #include "store/records/lease_watch.h"
 #include "store/records/progress.h"
@@ -91,15 +92,15 @@ MskStoreResult msk_store_claim_error(MskStore *self, const char *engine_uuid, in
 /** msk_store_retry_now: the record whose receipt it is gets its next attempt at once. Any other
  *  notification is claimed and noted again. Returns: DONE, NOT_FOUND, IN_USE (it has not ended),
  *  ON_MAINTENANCE (its host is, or its segment is disabled), DUPLICATE (it is finished, or its host
- *  has been evacuated, or was reported again). */
+ *  has been evacuated, or was reported again). @event: (nullable) stored with the change. */
 MskStoreResult msk_store_retry_now(MskStore *self, const char *notification_uuid,
-                                   GError **error) G_GNUC_WARN_UNUSED_RESULT;
+                                   const MskEvent *event, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_cancel: the notification ends as failed, and an engine that works on it stops. The
  *  record whose receipt it is gets no further attempt. Returns: DONE, NOT_FOUND, DUPLICATE (there
- * was nothing to cancel). */
+ * was nothing to cancel). @event: as above. */
 MskStoreResult msk_store_cancel(MskStore *self, const char *notification_uuid, const char *message,
-                                GError **error) G_GNUC_WARN_UNUSED_RESULT;
+                                const MskEvent *event, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_list_cancelled: @ret: (element-type char*) the notifications that this engine has
  *  claimed, and that were ended from outside. Returns: DONE. */

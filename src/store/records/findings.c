@@ -4,6 +4,7 @@
 #include "store/db/store_private.h"
 #include "store/records/messages.h"
 #include "store/records/record_clock.h"
+#include "store/records/pauses.h"
 #include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
@@ -212,7 +213,19 @@ change_acknowledgement(MskDb *db, const MskAcknowledge *request, int64_t now_us,
                    : MSK_STORE_FAILED;
     }
     g_autofree char *reason = shortened(request->reason, MAX_TEXT);
+    int64_t old_end_us = 0;
+    int n_same = msk_db_number(db,
+                               "SELECT ends_at FROM masakari_c_acknowledgements WHERE id = ? AND "
+                               "user_name = ? AND reason = ?",
+                               MSK_DB_ARGS(MSK_DB_T(id), MSK_DB_T(request->user), MSK_DB_T(reason)),
+                               &old_end_us, error);
 
+    if (n_same < 0) {
+        return MSK_STORE_FAILED;
+    }
+    if (msk_hold_is_repeated(old_end_us, now_us + request->duration_us, request->duration_us)) {
+        return MSK_STORE_DUPLICATE;
+    }
     return msk_db_run(db,
                       "REPLACE INTO masakari_c_acknowledgements (id, name, host, user_name, "
                       "reason, ends_at) VALUES (?, ?, ?, ?, ?, ?)",

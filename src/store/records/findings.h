@@ -118,7 +118,8 @@ typedef struct {
     const MskEvent *event; /* (nullable) stored with the change */
 } MskAcknowledge;
 
-/** msk_store_acknowledge: Returns: DONE, NOT_FOUND (there is none to end). */
+/** msk_store_acknowledge: Returns: DONE, NOT_FOUND (there is none to end), DUPLICATE (its user
+ *  has just done the same). */
 MskStoreResult msk_store_acknowledge(MskStore *self, const MskAcknowledge *request,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 

@@ -162,10 +162,15 @@ update_work(MskDb *db, void *data, GError **error)
     g_autofree char *now = msk_store_now_text(db, error);
     bool is_only_field =
         (change->fields | MSK_HOST_EVEN_IN_USE) == (MSK_HOST_ON_MAINTENANCE | MSK_HOST_EVEN_IN_USE);
+    const MskActor *actor = change->actor;
+    g_autofree char *cause =
+        actor != NULL && actor->reason != NULL && change->wanted->on_maintenance
+            ? g_strdup_printf("%s set on_maintenance (reason: %s)", actor->name, actor->reason)
+            : NULL;
 
     if (now == NULL || ((change->fields & MSK_HOST_ON_MAINTENANCE) != 0 &&
                         !msk_store_follow_maintenance(db, row->uuid, change->wanted->on_maintenance,
-                                                      is_only_field, error))) {
+                                                      is_only_field, cause, error))) {
         return MSK_STORE_FAILED;
     }
     if (merge(row, change->wanted, change->fields)) {

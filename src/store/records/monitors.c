@@ -6,6 +6,7 @@
 
 #include "base/host_name.h"
 #include "store/records/monitor_rows.h"
+#include "store/records/record_rows.h"
 
 #define STRAY_EXPIRY_US        (INT64_C(300) * G_USEC_PER_SEC)
 #define HOST_MONITOR_EXPIRY_US (INT64_C(86400) * G_USEC_PER_SEC)
@@ -150,6 +151,7 @@ remove_senders(MskDb *db, const GPtrArray *rows, GError **error)
 typedef struct {
     const char *name;
     MskSenderKind kind;
+    const MskEvent *event; /* (nullable) */
 } Forget;
 
 static MskStoreResult
@@ -166,15 +168,15 @@ forget_work(MskDb *db, void *data, GError **error)
         READ_SENDERS(db, " WHERE (m.hostname = ? OR m.host_uuid = ?) AND m.kind LIKE ?", error,
                      MSK_DB_T(self->name), MSK_DB_T(host.uuid), MSK_DB_T(kind));
 
-    return remove_senders(db, rows, error) ? msk_store_result_of((int) rows->len)
+    return remove_senders(db, rows, error) && (self->event == NULL || msk_store_write_event(db, self->event, error)) ? msk_store_result_of((int) rows->len)
                                            : MSK_STORE_FAILED;
 }
 
 MskStoreResult
-msk_store_senders_forget(MskStore *self, const char *name, MskSenderKind kind, GError **error)
+msk_store_senders_forget(MskStore *self, const char *name, MskSenderKind kind, const MskEvent *event, GError **error)
 {
     return msk_check_in_is_name(name, MSK_MAX_NAME_BYTES)
-               ? msk_store_write(self, forget_work, &(Forget){name, kind}, error)
+               ? msk_store_write(self, forget_work, &(Forget){name, kind, event}, error)
                : MSK_STORE_NOT_FOUND;
 }
 

@@ -17,7 +17,21 @@
 typedef struct {
     const char *uuid;
     const char *message;
+    const MskEvent *event; /* (nullable) */
 } Command;
+
+/* Stores the operator's event, as one of the notification's host. */
+static bool
+write_command(MskDb *db, const Command *command, const MskNotification *notification, GError **error)
+{
+    if (command->event == NULL) {
+        return true;
+    }
+    g_autoptr(MskEvent) event = msk_event_copy(command->event);
+
+    event->host_uuid = g_strdup(notification->source_host_uuid);
+    return msk_store_write_event(db, event, error);
+}
 
 /* A notification, and what waits for it. */
 typedef struct {
@@ -201,13 +215,13 @@ retry_work(MskDb *db, void *data, GError **error)
     } else {
         done = note_again(db, notification->uuid, error);
     }
-    return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
+    return done && write_command(db, data, notification, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
 MskStoreResult
-msk_store_retry_now(MskStore *self, const char *notification_uuid, GError **error)
+msk_store_retry_now(MskStore *self, const char *notification_uuid, const MskEvent *event, GError **error)
 {
-    Command command = {.uuid = notification_uuid};
+    Command command = {.uuid = notification_uuid, .event = event};
 
     return msk_store_write(self, retry_work, &command, error);
 }
@@ -304,8 +318,8 @@ cancel_work(MskDb *db, void *data, GError **error)
         status == MSK_NOTIFICATION_NEW && g_str_equal(receipt.notification->type, "COMPUTE_HOST");
     g_autofree char *now = msk_store_now_text(db, error);
 
-    return now != NULL &&
-                   (!has_evidence || msk_store_keep_cancelled(db, receipt.notification, error)) &&
+    return now != NULL && write_command(db, command, receipt.notification, error) &&
+ (!has_evidence || msk_store_keep_cancelled(db, receipt.notification, error)) &&
                    msk_db_run(db,
                               "UPDATE notifications SET status = 'failed', message = ?, "
                               "updated_at = ? WHERE notification_uuid IN (?, ?)",
@@ -320,9 +334,9 @@ cancel_work(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_cancel(MskStore *self, const char *notification_uuid, const char *message, GError **error)
+msk_store_cancel(MskStore *self, const char *notification_uuid, const char *message, const MskEvent *event, GError **error)
 {
-    Command command = {.uuid = notification_uuid, .message = message};
+    Command command = {.uuid = notification_uuid, .message = message, .event = event};
 
     return msk_store_write(self, cancel_work, &command, error);
 }

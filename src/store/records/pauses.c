@@ -5,6 +5,8 @@
 #include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
+#define REPEAT_US (10 * G_TIME_SPAN_SECOND)
+
 void
 msk_pause_free(MskPause *self)
 {
@@ -12,6 +14,7 @@ msk_pause_free(MskPause *self)
         g_free(self->segment_uuid);
         g_free(self->segment);
         g_free(self->user);
+        g_free(self->reason);
         g_free(self);
     }
 }
@@ -54,6 +57,21 @@ msk_pause_end(const MskPause *self)
                         : g_strdup("until it is resumed");
 }
 
+char *
+msk_pause_terms(const MskPause *self)
+{
+    g_autofree char *end = msk_pause_end(self);
+
+    return self->reason != NULL ? g_strdup_printf("%s (reason: %s)", end, self->reason)
+                                : g_steal_pointer(&end);
+}
+
+bool
+msk_hold_is_repeated(int64_t old_end_us, int64_t new_end_us, int64_t duration_us)
+{
+    return new_end_us >= old_end_us && new_end_us - old_end_us <= MIN(duration_us / 10, REPEAT_US);
+}
+
 static void *
 read_pause(MskDbStatement *row)
 {
@@ -64,6 +82,7 @@ read_pause(MskDbStatement *row)
     self->user = msk_db_dup(row, 2);
     self->since_us = msk_db_int(row, 3);
     self->until_us = msk_db_int(row, 4);
+    self->reason = msk_db_dup(row, 5);
     return self;
 }
 
@@ -72,7 +91,7 @@ msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error)
 {
     return msk_rows_read(
         db,
-        "SELECT p.segment_uuid, s.name, p.user_name, p.since, p.ends_at FROM masakari_c_pauses p "
+        "SELECT p.segment_uuid, s.name, p.user_name, p.since, p.ends_at, p.user_reason FROM " "masakari_c_pauses p "
         "LEFT JOIN failover_segments s ON s.uuid = p.segment_uuid WHERE (p.segment_uuid = '' OR "
         "s.deleted = 0) AND (p.ends_at = 0 OR p.ends_at > ?) ORDER BY p.since",
         MSK_DB_ARGS(MSK_DB_I(now_us)), read_pause, (GDestroyNotify) msk_pause_free, error);
@@ -81,7 +100,7 @@ msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error)
 typedef struct {
     const MskSegment *segment; /* (nullable) */
     int64_t duration_us;
-    const char *user;
+    const MskActor *actor;
     int64_t now_us;
     GPtrArray *pauses; /* that are in force: those of the segment, or for resume without it all */
 } Command;
@@ -107,14 +126,23 @@ read_pauses(MskDb *db, Command *command, bool all, GError **error)
 }
 
 static bool
-record(MskDb *db, MskEventKind kind, const MskPause *pause, const char *user, GError **error)
+record(MskDb *db, MskEventKind kind, const MskPause *pause, const MskActor *actor, GError **error)
 {
     g_autofree char *scope = msk_pause_scope(pause);
     g_autofree char *until = msk_pause_end(pause);
-    g_autoptr(MskEvent) event =
-        msk_event_new(kind, MSK_DETAILS("user", user, "scope", scope, "until", until));
 
-    return msk_store_write_event(db, event, error);
+    return msk_store_write_event_by(db, actor, kind, NULL,
+                                    MSK_DETAILS("scope", scope, "until", until), error);
+}
+
+static bool
+may_replace(const MskPause *old, const MskPause *new, int64_t duration_us)
+{
+    if (!g_str_equal(old->user, new->user)) {
+        return end_of(new) > end_of(old);
+    }
+    return !msk_hold_is_repeated(end_of(old), end_of(new), duration_us) ||
+           (new->reason != NULL && g_strcmp0(old->reason, new->reason) != 0);
 }
 
 static MskStoreResult
@@ -130,31 +158,35 @@ pause_work(MskDb *db, void *data, GError **error)
 
     new->segment_uuid = command->segment != NULL ? g_strdup(command->segment->uuid) : NULL;
     new->segment = command->segment != NULL ? g_strdup(command->segment->name) : NULL;
-    new->user = g_strdup(command->user);
+    new->user = g_strdup(command->actor->name);
+    new->reason = g_strdup(command->actor->reason);
     new->since_us = old != NULL ? old->since_us : command->now_us;
     new->until_us = command->duration_us != 0 ? command->now_us + command->duration_us : 0;
-    if (old != NULL && (end_of(new) == end_of(old) ||
-                        (end_of(new) < end_of(old) && !g_str_equal(old->user, new->user)))) {
+    if (old != NULL && !may_replace(old, new, command->duration_us)) {
         msk_pause_free(new);
         return MSK_STORE_IN_USE;
     }
+    /* A pause that is extended keeps its reason. */
+    if (old != NULL && new->reason == NULL) {
+        new->reason = g_strdup(old->reason);
+    }
     g_ptr_array_insert(command->pauses, 0, new);
     return msk_db_run(db,
-                      "REPLACE INTO masakari_c_pauses (segment_uuid, since, ends_at, user_name) "
-                      "VALUES (?, ?, ?, ?)",
+                      "REPLACE INTO masakari_c_pauses (segment_uuid, since, ends_at, user_name, "
+ "user_reason) VALUES (?, ?, ?, ?, ?)",
                       MSK_DB_ARGS(msk_rows_key(new->segment_uuid), MSK_DB_I(new->since_us),
-                                  MSK_DB_I(new->until_us), MSK_DB_T(new->user)),
+                                  MSK_DB_I(new->until_us), MSK_DB_T(new->user), MSK_DB_T(new->reason)),
                       NULL, error) &&
-                   record(db, MSK_EVENT_PAUSED, new, command->user, error)
+                   record(db, MSK_EVENT_PAUSED, new, command->actor, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
 
 MskStoreResult
-msk_store_pause(MskStore *self, const MskSegment *segment, int64_t duration_us, const char *user,
+msk_store_pause(MskStore *self, const MskSegment *segment, int64_t duration_us, const MskActor *actor,
                 MskPause **ret, GError **error)
 {
-    Command command = {.segment = segment, .duration_us = duration_us, .user = user};
+    Command command = {.segment = segment, .duration_us = duration_us, .actor = actor};
     MskStoreResult result = msk_store_write(self, pause_work, &command, error);
 
     if (result != MSK_STORE_FAILED) {
@@ -177,7 +209,7 @@ resume_work(MskDb *db, void *data, GError **error)
 
         if (!msk_db_run(db, "DELETE FROM masakari_c_pauses WHERE segment_uuid = ?",
                         MSK_DB_ARGS(msk_rows_key(pause->segment_uuid)), NULL, error) ||
-            !record(db, MSK_EVENT_RESUMED, pause, command->user, error)) {
+            !record(db, MSK_EVENT_RESUMED, pause, command->actor, error)) {
             return MSK_STORE_FAILED;
         }
     }
@@ -185,10 +217,10 @@ resume_work(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_resume(MskStore *self, const MskSegment *segment, const char *user, GPtrArray **ret,
+msk_store_resume(MskStore *self, const MskSegment *segment, const MskActor *actor, GPtrArray **ret,
                  GError **error)
 {
-    Command command = {.segment = segment, .user = user};
+    Command command = {.segment = segment, .actor = actor};
     MskStoreResult result = msk_store_write(self, resume_work, &command, error);
 
     return msk_rows_hand_over_list(result, ret, command.pauses);

@@ -467,6 +467,7 @@ msk_store_record_change(MskStore *self, const MskClaimRef *ref, const MskRecordS
 typedef struct {
     bool on_maintenance;
     bool is_only_field;
+    const char *cause; /* (nullable) */
 } Request;
 
 static bool
@@ -489,18 +490,18 @@ set_maintenance(MskRecordChange *change, void *data)
         (!on_maintenance || record->wish.maintenance || (has_work && !request->is_only_field))) {
         return false;
     }
-    msk_record_change_set_maintenance(change, on_maintenance, NULL);
+    msk_record_change_set_maintenance(change, on_maintenance, request->cause);
     return true;
 }
 
 bool
 msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance,
-                             bool is_only_field, GError **error)
+                             bool is_only_field, const char *cause, GError **error)
 {
     const MskRecordScope scope = {.host_uuid = host_uuid};
     Change change = {.scope = &scope,
                      .changer = set_maintenance,
-                     .data = &(Request){on_maintenance, is_only_field}};
+                     .data = &(Request){on_maintenance, is_only_field, cause}};
     MskStoreResult result = change_work(db, &change, error);
 
     msk_record_changed_clear(&change.result);

@@ -567,7 +567,7 @@ test_failed_rows_are_claimed_when_they_are_due(void)
     ASSERT_DONE(msk_store_claim_finish(fixture.store, &first, MSK_NOTIFICATION_FAILED, "no room",
                                        NULL, NULL, error));
     g_assert_null(change_instance(fixture.store, host_of(claim), begin_if_due));
-    ASSERT_DONE(msk_store_retry_now(fixture.store, first.notification_uuid, error));
+    ASSERT_DONE(msk_store_retry_now(fixture.store, first.notification_uuid, NULL, error));
     g_autoptr(MskClaim) second = change_instance(fixture.store, host_of(claim), begin_if_due);
 
     g_assert_nonnull(second);
@@ -575,7 +575,7 @@ test_failed_rows_are_claimed_when_they_are_due(void)
     g_assert_cmpint(second->attempt, ==, 2);
     assert_is_starting(fixture.store, second);
     g_assert_cmpint(second->notification->status, ==, MSK_NOTIFICATION_RUNNING);
-    ASSERT_RESULT(msk_store_retry_now(fixture.store, first.notification_uuid, error),
+    ASSERT_RESULT(msk_store_retry_now(fixture.store, first.notification_uuid, NULL, error),
                   MSK_STORE_IN_USE);
     g_assert_null(change_instance(fixture.store, host_of(claim), begin_if_due));
     fixture_clear(&fixture);
@@ -596,8 +596,8 @@ test_a_cancelled_row_stays_failed(void)
     g_autofree char *message = NULL;
 
     ASSERT_DONE(save_starting(fixture.store, first, host_of(claim), error));
-    ASSERT_DONE(msk_store_cancel(fixture.store, first.notification_uuid, "not now", error));
-    ASSERT_RESULT(msk_store_cancel(fixture.store, unknown, "not now", error), MSK_STORE_NOT_FOUND);
+    ASSERT_DONE(msk_store_cancel(fixture.store, first.notification_uuid, "not now", NULL, error));
+    ASSERT_RESULT(msk_store_cancel(fixture.store, unknown, "not now", NULL, error), MSK_STORE_NOT_FOUND);
     ASSERT_DONE(msk_store_list_cancelled(fixture.store, ENGINE_A, &cancelled, error));
     g_assert_cmpuint(cancelled->len, ==, 1);
     g_assert_cmpstr(g_ptr_array_index(cancelled, 0), ==, first.notification_uuid);

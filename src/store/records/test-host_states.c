@@ -364,7 +364,7 @@ test_a_host_on_maintenance_is_not_retried(World *self, G_GNUC_UNUSED const void 
     enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_FENCING);
     finish(self, MSK_NOTIFICATION_FAILED);
     set_maintenance(self, true);
-    ASSERT_RESULT(msk_store_retry_now(self->store, self->ref.notification_uuid, error),
+    ASSERT_RESULT(msk_store_retry_now(self->store, self->ref.notification_uuid, NULL, error),
                   MSK_STORE_ON_MAINTENANCE);
     g_assert_cmpuint(claim_again(self), ==, 0);
 }
@@ -453,17 +453,17 @@ test_cancel_and_retry_change_the_record(World *self, G_GNUC_UNUSED const void *d
     const char *uuid = self->ref.notification_uuid;
 
     enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_EVACUATING);
-    ASSERT_RESULT(msk_store_retry_now(self->store, uuid, error), MSK_STORE_IN_USE);
-    ASSERT_RESULT(msk_store_retry_now(self->store, ENGINE, error), MSK_STORE_NOT_FOUND);
+    ASSERT_RESULT(msk_store_retry_now(self->store, uuid, NULL, error), MSK_STORE_IN_USE);
+    ASSERT_RESULT(msk_store_retry_now(self->store, ENGINE, NULL, error), MSK_STORE_NOT_FOUND);
     finish(self, MSK_NOTIFICATION_FAILED);
-    ASSERT_DONE(msk_store_cancel(self->store, uuid, "not now", error));
-    ASSERT_RESULT(msk_store_cancel(self->store, uuid, "not now", error), MSK_STORE_DUPLICATE);
+    ASSERT_DONE(msk_store_cancel(self->store, uuid, "not now", NULL, error));
+    ASSERT_RESULT(msk_store_cancel(self->store, uuid, "not now", NULL, error), MSK_STORE_DUPLICATE);
     g_autoptr(MskHostRecord) cancelled = read_status(self);
 
     g_assert_true(cancelled->wish.is_cancelled);
     assert_state(self, MSK_HOST_EVACUATING, true);
     run_sql(self, "UPDATE masakari_c_host_states SET next_attempt_at = 4000000000000000");
-    ASSERT_DONE(msk_store_retry_now(self->store, uuid, error));
+    ASSERT_DONE(msk_store_retry_now(self->store, uuid, NULL, error));
     g_autoptr(MskHostRecord) retried = read_status(self);
 
     g_assert_false(retried->wish.is_cancelled);
@@ -479,10 +479,10 @@ test_an_old_notification_is_only_evidence(World *self, G_GNUC_UNUSED const void 
 
     enter_state(self->store, &self->ref, self->host->uuid, MSK_HOST_DOWN);
     finish(self, MSK_NOTIFICATION_FINISHED);
-    ASSERT_RESULT(msk_store_retry_now(self->store, uuid, error), MSK_STORE_DUPLICATE);
-    ASSERT_RESULT(msk_store_cancel(self->store, uuid, "not now", error), MSK_STORE_DUPLICATE);
+    ASSERT_RESULT(msk_store_retry_now(self->store, uuid, NULL, error), MSK_STORE_DUPLICATE);
+    ASSERT_RESULT(msk_store_cancel(self->store, uuid, "not now", NULL, error), MSK_STORE_DUPLICATE);
     set_maintenance(self, false);
-    ASSERT_DONE(msk_store_retry_now(self->store, uuid, error));
+    ASSERT_DONE(msk_store_retry_now(self->store, uuid, NULL, error));
     assert_state(self, MSK_HOST_IN_SERVICE, false);
     ASSERT_DONE(msk_store_claim_error(self->store, ENGINE, 3600, 9, &claims, error));
     g_assert_cmpuint(claims->len, ==, 1);

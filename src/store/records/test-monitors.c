@@ -359,7 +359,7 @@ test_known_senders(Site *self, G_GNUC_UNUSED const void *data)
     ASSERT_DONE(msk_store_storage_report_forget(self->store, self->cmp1->uuid, error));
     g_assert_false(stays_known(self, known, one));
     introduce(self, known, one);
-    ASSERT_DONE(msk_store_senders_forget(self->store, "cmp1", INSTANCES, error));
+    ASSERT_DONE(msk_store_senders_forget(self->store, "cmp1", INSTANCES, NULL, error));
     g_assert_false(stays_known(self, known, one));
     introduce(self, known, one);
     g_assert_true(stays_known(self, known, one));
@@ -519,10 +519,10 @@ test_expiry(Site *self, G_GNUC_UNUSED const void *data)
     pass(self, 86400);
     ASSERT_DONE(msk_store_senders_expire(self->store, error));
     g_assert_cmpuint(n_senders(self), ==, 3);
-    ASSERT_DONE(msk_store_senders_forget(self->store, "CMP1", PROCESSES, error));
-    ASSERT_RESULT(msk_store_senders_forget(self->store, "cmp1", PROCESSES, error),
+    ASSERT_DONE(msk_store_senders_forget(self->store, "CMP1", PROCESSES, NULL, error));
+    ASSERT_RESULT(msk_store_senders_forget(self->store, "cmp1", PROCESSES, NULL, error),
                   MSK_STORE_NOT_FOUND);
-    ASSERT_DONE(msk_store_senders_forget(self->store, "pod2:80", MSK_N_SENDER_KINDS, error));
+    ASSERT_DONE(msk_store_senders_forget(self->store, "pod2:80", MSK_N_SENDER_KINDS, NULL, error));
     g_assert_cmpuint(n_senders(self), ==, 1);
     g_assert_cmpint(number(self, "SELECT count(*) FROM masakari_c_stamps"), ==, 1);
 }

@@ -36,7 +36,7 @@ begin(const World *self, const MskSegment *segment, int64_t duration_us, const c
 {
     MskPause *pause = NULL;
 
-    ASSERT_DONE(msk_store_pause(self->store, segment, duration_us, user, &pause, error));
+    ASSERT_DONE(msk_store_pause(self->store, segment, duration_us, &(MskActor){.name = user}, &pause, error));
     g_assert_cmpstr(pause->user, ==, user);
     msk_pause_free(pause);
 }
@@ -47,7 +47,7 @@ resume(const World *self, const MskSegment *segment)
 {
     g_autoptr(GPtrArray) ended = NULL;
 
-    ASSERT_DONE(msk_store_resume(self->store, segment, "eve", &ended, error));
+    ASSERT_DONE(msk_store_resume(self->store, segment, &(MskActor){.name = "eve"}, &ended, error));
     return ended->len;
 }
 
@@ -99,7 +99,7 @@ test_only_its_user_shortens_a_pause(World *self, G_GNUC_UNUSED const void *data)
 
         g_test_message("row %zu", i);
         ASSERT_RESULT(
-            msk_store_pause(self->store, NULL, rows[i].duration_us, rows[i].user, &pause, error),
+            msk_store_pause(self->store, NULL, rows[i].duration_us, &(MskActor){.name = rows[i].user}, &pause, error),
             rows[i].result);
         const MskPause *stored = pause_of(self, self->rack1);
 

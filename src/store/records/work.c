@@ -7,7 +7,7 @@
 
 #define COLUMNS(w)                                                                                 \
     w "uuid, " w "kind, " w "host_uuid, " w "user_name, " w "automatic, " w "ordered_at, " w       \
-      "state, " w "cancelled_by, " w "engine_uuid, " w "reason, " w "steps"
+      "state, " w "cancelled_by, " w "engine_uuid, " w "reason, " w "steps, " w "user_reason"
 #define SELECT_WORK                                                                                \
     "SELECT " COLUMNS(                                                                             \
         "w.") ", h.name, h.failover_segment_id, (SELECT COUNT(*) FROM masakari_c_engines e WHERE " \
@@ -117,6 +117,7 @@ msk_work_copy(const MskWork *self)
     copy->host = g_strdup(self->host);
     copy->segment_uuid = g_strdup(self->segment_uuid);
     copy->user = g_strdup(self->user);
+    copy->user_reason = g_strdup(self->user_reason);
     copy->cancelled_by = g_strdup(self->cancelled_by);
     copy->engine_uuid = g_strdup(self->engine_uuid);
     copy->reason = g_strdup(self->reason);
@@ -133,6 +134,7 @@ msk_work_free(MskWork *self)
         g_free(self->host);
         g_free(self->segment_uuid);
         g_free(self->user);
+        g_free(self->user_reason);
         g_free(self->cancelled_by);
         g_free(self->engine_uuid);
         g_free(self->reason);
@@ -309,11 +311,12 @@ read_work(MskDbStatement *row)
     self->reason = msk_db_dup(row, 9);
     self->steps = g_ptr_array_new_with_free_func(free_step);
     read_steps(self, msk_db_text(row, 10));
-    self->host = msk_db_dup(row, 11);
-    self->segment_uuid = msk_db_dup(row, 12);
-    self->is_claimed = msk_db_int(row, 13) != 0;
-    self->ahead_us = msk_db_int(row, 14);
-    self->is_segment_disabled = msk_db_int(row, 15) != 0;
+    self->user_reason = msk_db_dup(row, 11);
+    self->host = msk_db_dup(row, 12);
+    self->segment_uuid = msk_db_dup(row, 13);
+    self->is_claimed = msk_db_int(row, 14) != 0;
+    self->ahead_us = msk_db_int(row, 15);
+    self->is_segment_disabled = msk_db_int(row, 16) != 0;
     return self;
 }
 
@@ -488,13 +491,13 @@ msk_store_write_work(MskDb *db, const MskWork *self, const MskWorkStep *done, GE
                                    MSK_DB_ARGS(MSK_DB_T(self->host_uuid)), NULL, error)) &&
            msk_db_run(db,
                       "REPLACE INTO masakari_c_work (" COLUMNS(
-                          "") ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                          "") ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                       MSK_DB_ARGS(MSK_DB_T(self->uuid), MSK_DB_T(kind_names[self->kind]),
                                   MSK_DB_T(self->host_uuid), MSK_DB_T(self->user),
                                   MSK_DB_I(self->is_automatic), MSK_DB_I(self->ordered_at.us),
                                   MSK_DB_T(state_names[self->state]), MSK_DB_T(self->cancelled_by),
                                   msk_rows_key(self->engine_uuid), MSK_DB_PROSE(self->reason),
-                                  MSK_DB_T(steps)),
+                                  MSK_DB_T(steps), MSK_DB_T(self->user_reason)),
                       NULL, error);
 }
 

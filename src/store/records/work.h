@@ -74,6 +74,7 @@ typedef struct MskWork {
     char *segment_uuid;       /* the same */
     bool is_segment_disabled; /* the same */
     char *user;
+    char *user_reason; /* (nullable) why it was ordered */
     bool is_automatic; /* an option has ordered it */
     MskRecordTime ordered_at;
     int64_t ahead_us; /* for msk_to_wall() */

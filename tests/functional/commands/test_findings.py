@@ -79,7 +79,7 @@ def test_a_lapse_is_found_acknowledged_and_cleared(site):
         site, "finding", "acknowledge", "monitor_dead", "--host", "CMP1", "--reason", "new disk",
         "--for", "2h").stdout
     assert findings(services)["monitor_dead@cmp1"]["acknowledged"]["reason"] == "new disk"
-    assert "finding acknowledge monitor_dead --reason 'new disk' --for 2h --host cmp1" in \
+    assert "finding acknowledge monitor_dead --for 2h --host cmp1 (reason: new disk)" in \
         run_status(services, "events").stdout
     status, lines = examine(site)
     assert status == 0, lines

@@ -11,6 +11,7 @@ from functional.commands.test_manage_inventory import done
 from functional.recovery.test_records import fail_for_lack_of_room
 from kit.host import wait_until
 from kit.product.doctor import doctor, one
+from kit.product.findings import check_in
 from kit.product.recovery_site import Site, site_with
 
 HOSTILE = "web; remedy: touch RAN\x1b[2J\x9b\u202e"
@@ -59,7 +60,8 @@ def test_each_thing_has_a_list_with_filters():
                          status(site, "notifications").stdout)
 
         for arguments in (["--instance", "db"], ["--instance", db], ["--host", "cmp2"]):
-            events = listed(site, "events", *arguments)
+            events = [row for row in listed(site, "events", *arguments)
+                      if row["kind"] != "host_added"]
             assert {row["instance_name"] for row in events} == {"db"}
             assert events[0]["text"] == "Instance db on host cmp2 is down: it has crashed"
             assert "instance_runs" in {row["kind"] for row in events}
@@ -100,8 +102,9 @@ def test_recoveries_are_steered_by_name():
 
 def test_typed_names_are_quoted_in_events_and_escaped_in_errors():
     with ModelNova() as nova, site_with(nova) as site:
-        done(site.services, "segment add a;$(id)")
-        assert "ran: masakari-manage segment add 'a;$(id)'\n" in status(site, "events").stdout
+        check_in(site.services, "a;$(id)")
+        done(site.services, "monitor forget a;$(id)")
+        assert "ran: masakari-manage monitor forget 'a;$(id)'\n" in status(site, "events").stdout
         assert r"host 'a\u202eb'" in status(site, "hosts", "a\u202eb").stderr
 
 

@@ -1,26 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /*
- * masakari-manage segment add and remove, host add, remove and maintenance. The values are checked
+ * The commands segment add and remove, host add, remove and maintenance. The values are checked
  * against the schemas of the REST API, and the changes go through api/inventory.h as its own do.
  */
 
-#include "engine/host/liveness.h"
-#include "manage/commands.h"
+#include "operate/commands/commands.h"
 
+#include "api/inventory.h"
 #include "api/schemas.h"
 #include "base/error.h"
-#include "base/log.h"
 #include "base/text.h"
-#include "engine/failure/operator_commands.h"
+#include "engine/host/liveness.h"
 #include "program/compute_new.h"
-#include "program/find.h"
 #include "store/records/instance_records.h"
 #include "store/records/moves.h"
 #include "store/records/work.h"
 #include "store/tables/notification_rows.h"
 
 #include <string.h>
+
+static MskInventory
+inventory_of(const MskOperation *op)
+{
+    return (MskInventory){.store = op->store, .events = op->events, .actor = op->actor};
+}
 
 /* Checks the request body that the API would have been sent. @body: (transfer full) */
 static bool
@@ -99,11 +103,11 @@ refuse_removal(MskStore *store, const MskHost *host, GError **error)
 /* Sets @error for a change that was refused. @kind, @name: what was looked up before the change.
  * Returns: whether the change was made. */
 static bool
-is_done(const MskInventory *inventory, MskStoreResult result, const MskSegment *segment,
+is_done(const MskOperation *op, MskStoreResult result, const MskSegment *segment,
         const char *kind, const char *name, GError **error)
 {
     if (result == MSK_STORE_IN_USE) {
-        refuse_in_use(inventory->store, segment, error);
+        refuse_in_use(op->store, segment, error);
     } else if (result == MSK_STORE_NOT_FOUND) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "%s %s has just been removed by another operator; nothing was changed", kind,
@@ -115,14 +119,14 @@ is_done(const MskInventory *inventory, MskStoreResult result, const MskSegment *
 /* ---- segments ----------------------------------------------------------------------------- */
 
 bool
-msk_manage_segment_add(MskCommandCall *call, GError **error)
+msk_operate_segment_add(MskOperation *op, GError **error)
 {
     g_autoptr(MskSegment) segment = g_new0(MskSegment, 1);
 
-    segment->name = g_strdup(call->arguments[0]);
-    segment->recovery_method = g_strdup(msk_command_option(call, "--recovery-method", "auto"));
-    segment->service_type = g_strdup(msk_command_option(call, "--service-type", "COMPUTE"));
-    segment->description = g_strdup(msk_command_option(call, "--description", NULL));
+    segment->name = g_strdup(msk_operation_text(op, "segment", ""));
+    segment->recovery_method = g_strdup(msk_operation_text(op, "recovery_method", "auto"));
+    segment->service_type = g_strdup(msk_operation_text(op, "service_type", "COMPUTE"));
+    segment->description = g_strdup(msk_operation_text(op, "description", NULL));
     segment->enabled = true;
     if (!check_length("--description", segment->description, error) ||
         !check_body(&msk_schema_segment_create_v12,
@@ -132,12 +136,8 @@ msk_manage_segment_add(MskCommandCall *call, GError **error)
                     error)) {
         return false;
     }
-    const MskInventory *inventory = msk_manage_inventory(call, error);
-
-    if (inventory == NULL) {
-        return false;
-    }
-    MskStoreResult result = msk_inventory_segment_create(inventory, segment, error);
+    const MskInventory inventory = inventory_of(op);
+    MskStoreResult result = msk_inventory_segment_create(&inventory, segment, error);
 
     if (result == MSK_STORE_NAME_TAKEN) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -145,15 +145,16 @@ msk_manage_segment_add(MskCommandCall *call, GError **error)
                     "with 'masakari-manage host add'",
                     segment->name);
     }
-    return result == MSK_STORE_DONE &&
-           msk_manage_record(call, MSK_WORDS("segment", "add", segment->name), error) &&
-           msk_manage_say(error, "Added segment %s with recovery method %s.", segment->name,
+    if (result == MSK_STORE_DONE) {
+        msk_operation_say(op, "Added segment %s with recovery method %s.", segment->name,
                           segment->recovery_method);
+    }
+    return result == MSK_STORE_DONE;
 }
 
 /* Nova starts these on their new host, and the engine no longer follows their moves. */
 static bool
-name_unstopped_instances(MskStore *store, const MskHostRecord *removed, GError **error)
+name_unstopped_instances(MskOperation *op, const MskHostRecord *removed, GError **error)
 {
     g_autoptr(GPtrArray) rows = NULL;
     g_autoptr(GHashTable) seen = g_hash_table_new(g_str_hash, g_str_equal);
@@ -162,16 +163,16 @@ name_unstopped_instances(MskStore *store, const MskHostRecord *removed, GError *
         return true;
     }
     bool done =
-        msk_store_moves_list(store, removed->notification_uuid, &rows, error) == MSK_STORE_DONE;
+        msk_store_moves_list(op->store, removed->notification_uuid, &rows, error) == MSK_STORE_DONE;
 
-    for (unsigned i = done ? rows->len : 0; done && i > 0; i--) {
+    for (unsigned i = done ? rows->len : 0; i > 0; i--) {
         const MskMoveRow *row = g_ptr_array_index(rows, i - 1);
 
         if (row->start_us > 0 && g_hash_table_add(seen, row->instance_uuid) &&
             msk_move_has_to_stop(row)) {
             g_autofree char *uuid = msk_quoted(row->instance_uuid);
 
-            done = msk_manage_say(error,
+            msk_operation_say(op,
                                   "Instance %s did not run, and its evacuation starts it. If it "
                                   "runs on its new host, run: openstack server stop %s",
                                   uuid, uuid);
@@ -181,11 +182,11 @@ name_unstopped_instances(MskStore *store, const MskHostRecord *removed, GError *
 }
 
 bool
-msk_manage_segment_remove(MskCommandCall *call, GError **error)
+msk_operate_segment_remove(MskOperation *op, GError **error)
 {
-    const MskInventory *inventory = msk_manage_inventory(call, error);
+    const MskInventory inventory = inventory_of(op);
     g_autoptr(MskSegment) segment =
-        inventory != NULL ? msk_command_find_segment(call, call->arguments[0], error) : NULL;
+        msk_find_segment(op->store, msk_operation_text(op, "segment", ""), error);
     g_autoptr(GPtrArray) hosts = NULL;
     MskHostFilter members = MSK_HOST_FILTER_ANY;
 
@@ -193,37 +194,41 @@ msk_manage_segment_remove(MskCommandCall *call, GError **error)
         return false;
     }
     members.failover_segment_id = segment->uuid;
-    if (msk_store_host_list(inventory->store, &members, NULL, &hosts, error) != MSK_STORE_DONE) {
+    if (msk_store_host_list(op->store, &members, NULL, &hosts, error) != MSK_STORE_DONE) {
         return false;
     }
     const char *plural = hosts->len == 1 ? "" : "s";
 
     if (hosts->len > 0 &&
-        !msk_manage_confirm(call, error,
-                            "Segment %s has %u host%s, whose failures will no longer be recovered.",
-                            segment->name, hosts->len, plural)) {
-        return false;
+        msk_operation_warn(op,
+                           "Segment %s has %u host%s, whose failures will no longer be recovered.",
+                           segment->name, hosts->len, plural)) {
+        return true;
+    }
+    if (msk_operation_end_dry_run(op)) {
+        return true;
     }
     g_autoptr(GPtrArray) records =
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_host_record_free);
 
     for (unsigned i = 0; i < hosts->len; i++) {
         MskHostRecord *record =
-            msk_find_host_record(call->store, g_ptr_array_index(hosts, i), error);
+            msk_find_host_record(op->store, g_ptr_array_index(hosts, i), error);
 
         if (record == NULL) {
             return false;
         }
         g_ptr_array_add(records, record);
     }
-    MskStoreResult result = msk_inventory_segment_delete(inventory, segment->uuid, error);
-    bool done = is_done(inventory, result, segment, "segment", segment->name, error) &&
-                msk_manage_record(call, MSK_WORDS("segment", "remove", segment->name), error) &&
-                msk_manage_say(error, "Removed segment %s with %u host%s.", segment->name,
-                               hosts->len, plural);
+    MskStoreResult result = msk_inventory_segment_delete(&inventory, segment->uuid, error);
+    bool done = is_done(op, result, segment, "segment", segment->name, error);
 
+    if (done) {
+        msk_operation_say(op, "Removed segment %s with %u host%s.", segment->name, hosts->len,
+                          plural);
+    }
     for (unsigned i = 0; done && i < records->len; i++) {
-        done = name_unstopped_instances(call->store, g_ptr_array_index(records, i), error);
+        done = name_unstopped_instances(op, g_ptr_array_index(records, i), error);
     }
     return done;
 }
@@ -232,11 +237,11 @@ msk_manage_segment_remove(MskCommandCall *call, GError **error)
 
 /* Whether Nova, or without OpenStack the configuration, knows a host of this name. */
 static bool
-check_host_exists(MskCommandCall *call, const char *name, GError **error)
+check_host_exists(MskOperation *op, const char *name, GError **error)
 {
     g_autofree char *lacks = NULL; /* the failed query repeats it */
-    g_autoptr(MskCompute) compute = msk_compute_new_hosts_only(call->config, &lacks, error);
-    MskComputeCall query = {.request_id = call->request_id};
+    g_autoptr(MskCompute) compute = msk_compute_new_hosts_only(op->config, &lacks, error);
+    MskComputeCall query = {.request_id = op->actor.request_id};
     g_autoptr(GError) cause = NULL;
 
     if (compute == NULL) {
@@ -246,7 +251,7 @@ check_host_exists(MskCommandCall *call, const char *name, GError **error)
         return true;
     }
     bool is_nova =
-        g_str_equal(msk_config_string(call->config, "DEFAULT", "compute_driver"), "nova");
+        g_str_equal(msk_config_string(op->config, "DEFAULT", "compute_driver"), "nova");
 
     if (is_nova && g_error_matches(cause, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -274,14 +279,14 @@ refuse_known_host(MskStore *store, const char *name, GError **error)
 }
 
 bool
-msk_manage_host_add(MskCommandCall *call, GError **error)
+msk_operate_host_add(MskOperation *op, GError **error)
 {
     g_autoptr(MskHost) host = g_new0(MskHost, 1);
 
-    host->name = g_strdup(call->arguments[0]);
-    host->type = g_strdup(msk_command_option(call, "--type", "COMPUTE"));
-    host->control_attributes = g_strdup(msk_command_option(call, "--control-attributes", "SSH"));
-    host->reserved = msk_command_flag(call, "--reserved");
+    host->name = g_strdup(msk_operation_text(op, "host", ""));
+    host->type = g_strdup(msk_operation_text(op, "type", "COMPUTE"));
+    host->control_attributes = g_strdup(msk_operation_text(op, "control_attributes", "SSH"));
+    host->reserved = msk_operation_flag(op, "reserved");
     if (!check_length("--control-attributes", host->control_attributes, error) ||
         !check_body(&msk_schema_host_create,
                     json_pack("{s:{s:s, s:s, s:s}}", "host", "name", host->name, "type", host->type,
@@ -289,137 +294,155 @@ msk_manage_host_add(MskCommandCall *call, GError **error)
                     error)) {
         return false;
     }
-    const MskInventory *inventory = msk_manage_inventory(call, error);
-    const char *segment_name = msk_command_option(call, "--segment", NULL);
+    const MskInventory inventory = inventory_of(op);
+    const char *segment_name = msk_operation_text(op, "segment", NULL);
     g_autoptr(MskSegment) segment =
-        inventory != NULL ? msk_command_find_segment(call, segment_name, error) : NULL;
+        msk_find_segment(op->store, segment_name, error);
 
-    if (segment == NULL || !check_host_exists(call, host->name, error)) {
+    if (segment == NULL || !check_host_exists(op, host->name, error)) {
         return false;
     }
-    MskStoreResult result = msk_inventory_host_create(inventory, segment, host, error);
+    MskStoreResult result = msk_inventory_host_create(&inventory, segment, host, error);
 
     if (result == MSK_STORE_NAME_TAKEN) {
-        refuse_known_host(inventory->store, host->name, error);
+        refuse_known_host(op->store, host->name, error);
     }
-    return is_done(inventory, result, segment, "segment", segment->name, error) &&
-           msk_manage_record(call, MSK_WORDS("host", "add", host->name), error) &&
-           msk_manage_say(error, "Added %shost %s to segment %s.",
-                          host->reserved ? "reserved " : "", host->name, segment->name);
-}
-
-bool
-msk_manage_host_remove(MskCommandCall *call, GError **error)
-{
-    const MskInventory *inventory = msk_manage_inventory(call, error);
-    g_autoptr(MskHost) host =
-        inventory != NULL ? msk_command_find_host(call, call->arguments[0], error) : NULL;
-
-    g_autoptr(MskHostRecord) status =
-        host != NULL ? msk_find_host_record(call->store, host, error) : NULL;
-    g_autoptr(GPtrArray) down = NULL;
-
-    if (status == NULL ||
-        msk_store_down_list(call->store, host->uuid, &down, error) != MSK_STORE_DONE) {
+    if (!is_done(op, result, segment, "segment", segment->name, error)) {
         return false;
     }
-    bool is_unfinished =
-        down->len > 0 || (!msk_host_is_alive(status) && status->state != MSK_HOST_DOWN);
-    MskStoreResult result =
-        msk_inventory_host_delete(inventory, host->failover_segment_id, host->uuid, false, error);
-    g_autofree char *quoted = msk_quoted(host->name);
-
-    if (result == MSK_STORE_IN_USE) {
-        refuse_removal(call->store, host, error);
-        return false;
-    }
-    return is_done(inventory, result, host->segment, "host", host->name, error) &&
-           msk_manage_record(call, MSK_WORDS("host", "remove", host->name), error) &&
-           msk_manage_say(error, "Removed host %s from segment %s.", host->name,
-                          host->segment->name) &&
-           name_unstopped_instances(call->store, status, error) &&
-           (!is_unfinished ||
-            msk_manage_say(
-                error,
-                "Instances that are down on it are no longer recovered. To have them evacuated, "
-                "add the host again and run: masakari-manage host confirm-off %s",
-                quoted));
-}
-
-static bool
-advise_after_drain(MskStore *store, const MskHost *host, GError **error)
-{
-    g_autoptr(GPtrArray) works = NULL;
-    g_autofree char *quoted = msk_quoted(host->name);
-
-    if (msk_store_work_list(store, &works, error) != MSK_STORE_DONE) {
-        return false;
-    }
-    for (unsigned i = 0; i < works->len; i++) {
-        const MskWork *work = g_ptr_array_index(works, i);
-
-        if (g_str_equal(work->host_uuid, host->uuid)) {
-            return work->kind != MSK_WORK_DRAIN ||
-                   msk_manage_say(
-                       error,
-                       "If its drain has left a compute service disabled, the host takes "
-                       "no instances until you run: masakari-manage host return %s",
-                       quoted);
-        }
-    }
+    msk_operation_say(op, "Added %shost %s to segment %s.", host->reserved ? "reserved " : "",
+                      host->name, segment->name);
     return true;
 }
 
 bool
-msk_manage_host_maintenance(MskCommandCall *call, GError **error)
+msk_operate_host_remove(MskOperation *op, GError **error)
 {
-    const MskInventory *inventory = msk_manage_inventory(call, error);
-    g_autoptr(MskHost) host =
-        inventory != NULL ? msk_command_find_host(call, call->arguments[0], error) : NULL;
-    g_autoptr(MskHost) changes = g_new0(MskHost, 1);
-    bool is_on = g_str_equal(call->arguments[1], "on");
+    const MskInventory inventory = inventory_of(op);
+    g_autoptr(MskHostRecord) status = msk_operation_host(op, error);
+    g_autoptr(GPtrArray) down = NULL;
 
-    g_autoptr(MskHostRecord) status =
-        host != NULL ? msk_find_host_record(call->store, host, error) : NULL;
+    if (status == NULL ||
+        msk_store_down_list(op->store, status->host->uuid, &down, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    const MskHost *host = status->host;
+    bool is_unfinished =
+        down->len > 0 || (!msk_host_is_alive(status) && status->state != MSK_HOST_DOWN);
+    MskStoreResult result =
+        msk_inventory_host_delete(&inventory, host->failover_segment_id, host->uuid, false, error);
+    g_autofree char *quoted = msk_quoted(host->name);
+
+    if (result == MSK_STORE_IN_USE) {
+        refuse_removal(op->store, host, error);
+        return false;
+    }
+    if (!is_done(op, result, host->segment, "host", host->name, error)) {
+        return false;
+    }
+    msk_operation_say(op, "Removed host %s from segment %s.", host->name, host->segment->name);
+    if (!name_unstopped_instances(op, status, error)) {
+        return false;
+    }
+    if (is_unfinished) {
+        msk_operation_say(
+            op,
+            "Instances that are down on it are no longer recovered. To have them evacuated, "
+            "add the host again and run: masakari-manage host confirm-off %s",
+            quoted);
+    }
+    return true;
+}
+
+static bool
+advise_after_drain(MskOperation *op, const MskHost *host, GError **error)
+{
+    g_autoptr(GPtrArray) works = NULL;
+    g_autofree char *quoted = msk_quoted(host->name);
+    const MskWork *last = NULL;
+
+    if (msk_store_work_list(op->store, &works, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; i < works->len && last == NULL; i++) {
+        const MskWork *work = g_ptr_array_index(works, i);
+
+        last = g_str_equal(work->host_uuid, host->uuid) ? work : NULL;
+    }
+    if (last != NULL && last->kind == MSK_WORK_DRAIN) {
+        msk_operation_say(op,
+                          "If its drain has left a compute service disabled, the host takes "
+                          "no instances until you run: masakari-manage host return %s",
+                          quoted);
+    }
+    return true;
+}
+
+static bool
+end_maintenance_of_failed(MskOperation *op, const MskHostRecord *status, GError **error)
+{
+    MskRecoveryContext context;
+    const MskOperator who = msk_operation_operator(op, &context);
+    g_autofree char *quoted = msk_quoted(status->host->name);
+    bool is_unrecovered =
+        msk_host_state_is_undecided(status->state) || status->state == MSK_HOST_EVACUATING;
+    g_autofree char *outcome =
+        is_unrecovered ? g_strdup("is recovered now if it is still missing")
+                       : g_strdup_printf("is %s again", msk_host_state_name(status->state));
+
+    if (!msk_end_maintenance(&who, status->host, error)) {
+        return false;
+    }
+    msk_operation_say(op,
+                      "Host %s is no longer on maintenance, and %s. Once it runs, "
+                      "take it back with: masakari-manage host return %s",
+                      status->host->name, outcome, quoted);
+    return true;
+}
+
+bool
+msk_operate_host_maintenance(MskOperation *op, GError **error)
+{
+    const MskInventory inventory = inventory_of(op);
+    const char *state = msk_operation_text(op, "state", "");
+    bool is_on = g_str_equal(state, "on");
+
+    if (!is_on && !g_str_equal(state, "off")) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "expected on or off, not '%s'", state);
+        return false;
+    }
+    g_autoptr(MskHostRecord) status = msk_operation_host(op, error);
 
     if (status == NULL || !msk_check_maintenance(status, is_on, error)) {
         return false;
     }
+    const MskHost *host = status->host;
+
     if (msk_host_record_shown_state(status) ==
         (is_on ? MSK_HOST_MAINTENANCE : MSK_HOST_IN_SERVICE)) {
-        return msk_manage_say(error, "Host %s is %s on maintenance; nothing was changed.",
-                              host->name, is_on ? "already" : "not");
+        op->result = MSK_OPERATION_UNCHANGED;
+        msk_operation_say(op, "Host %s is %s on maintenance; nothing was changed.", host->name,
+                          is_on ? "already" : "not");
+        return true;
     }
     if (!is_on && msk_has_failed_before_maintenance(status)) {
-        const MskRecoveryContext context = {.store = call->store};
-        g_autofree char *quoted = msk_quoted(host->name);
-        bool is_unrecovered =
-            msk_host_state_is_undecided(status->state) || status->state == MSK_HOST_EVACUATING;
-        g_autofree char *outcome =
-            is_unrecovered ? g_strdup("is recovered now if it is still missing")
-                           : g_strdup_printf("is %s again", msk_host_state_name(status->state));
-
-        msk_log_set_level(MSK_LOG_WARNING);
-        return msk_end_maintenance(&(MskOperator){&context, msk_manage_user(), NULL}, host,
-                                   error) &&
-               msk_manage_say(error,
-                              "Host %s is no longer on maintenance, and %s. Once it runs, "
-                              "take it back with: masakari-manage host return %s",
-                              host->name, outcome, quoted);
+        return end_maintenance_of_failed(op, status, error);
     }
+    g_autoptr(MskHost) changes = g_new0(MskHost, 1);
+
     changes->on_maintenance = is_on;
     MskStoreResult result = msk_inventory_host_update(
-        inventory, host, changes, MSK_HOST_ON_MAINTENANCE | MSK_HOST_EVEN_IN_USE, error);
+        &inventory, host, changes, MSK_HOST_ON_MAINTENANCE | MSK_HOST_EVEN_IN_USE, error);
 
-    return is_done(inventory, result, host->segment, "host", host->name, error) &&
-           msk_manage_record(call, MSK_WORDS("host", "maintenance", host->name, call->arguments[1]),
-                             error) &&
-           msk_manage_say(error,
-                          is_on ? "Host %s is on maintenance: its failures are not recovered."
-                          : msk_host_is_alive(status)
-                              ? "Host %s is back in service: its failures are recovered again."
-                              : "Host %s is no longer on maintenance. It is missing, so it is "
-                                "recovered now; see 'masakari-status hosts'.",
-                          host->name) &&
-           (is_on || advise_after_drain(call->store, host, error));
+    if (!is_done(op, result, host->segment, "host", host->name, error)) {
+        return false;
+    }
+    msk_operation_say(op,
+                      is_on ? "Host %s is on maintenance: its failures are not recovered."
+                      : msk_host_is_alive(status)
+                          ? "Host %s is back in service: its failures are recovered again."
+                          : "Host %s is no longer on maintenance. It is missing, so it is "
+                            "recovered now; see 'masakari-status hosts'.",
+                      host->name);
+    return is_on || advise_after_drain(op, host, error);
 }

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* masakari-manage recovery. */
+/* The commands recovery retry and recovery cancel. */
 
-#include "manage/commands.h"
+#include "operate/commands/commands.h"
 
 #include "base/error.h"
-#include "base/log.h"
 #include "base/text.h"
 #include "engine/plan/survey.h"
 #include "engine/settings/engine_flows.h"
-#include "program/find.h"
 #include "store/records/claims.h"
 #include "store/records/host_states.h"
 #include "store/records/progress_rows.h"
@@ -17,10 +15,9 @@
 
 #include <string.h>
 
-typedef MskStoreResult (*ChangeNotification)(MskStore *store, const char *uuid, GError **error);
-
 /* The recovery that an operator means. */
 typedef struct {
+    const char *name;  /* as the operator has given it */
     char *uuid;        /* (nullable) of its notification */
     char *subject;     /* "host cmp1" */
     MskHost *to_fence; /* (nullable) instead of a notification: `host fence` waits for this host */
@@ -44,16 +41,16 @@ is_unfinished(const MskHostRecord *host)
 
 /* The receipt of a recovery that has ended must not be taken: its retry would fence the host. */
 static bool
-find_of_host(MskCommandCall *call, const MskHost *host, Recovery *ret, GError **error)
+find_of_host(MskOperation *op, const MskHost *host, Recovery *ret, GError **error)
 {
     const MskNotificationFilter unclaimed = {.source_host_uuid = host->uuid,
                                              .type = "COMPUTE_HOST",
                                              .statuses = MSK_STATUS_BIT(MSK_NOTIFICATION_NEW)};
-    g_autoptr(MskHostRecord) record = msk_find_host_record(call->store, host, error);
+    g_autoptr(MskHostRecord) record = msk_find_host_record(op->store, host, error);
     g_autoptr(GPtrArray) waiting = NULL;
     g_autofree char *name = msk_quoted(host->name);
 
-    if (record == NULL || msk_store_notification_list(call->store, &unclaimed, NULL, &waiting,
+    if (record == NULL || msk_store_notification_list(op->store, &unclaimed, NULL, &waiting,
                                                       error) != MSK_STORE_DONE) {
         return false;
     }
@@ -105,7 +102,7 @@ refuse_instance(MskStore *store, const MskInstanceRecord *record, const char *ty
 }
 
 static bool
-find_of_instance(MskCommandCall *call, const GPtrArray *records, const char *typed, Recovery *ret,
+find_of_instance(MskOperation *op, const GPtrArray *records, const char *typed, Recovery *ret,
                  GError **error)
 {
     ret->subject = g_strconcat("instance ", typed, NULL);
@@ -113,54 +110,70 @@ find_of_instance(MskCommandCall *call, const GPtrArray *records, const char *typ
         ret->uuid = g_strdup(((const MskInstanceRecord *) records->pdata[i])->notification_uuid);
     }
     if (ret->uuid == NULL) {
-        refuse_instance(call->store, g_ptr_array_index(records, 0), typed, error);
+        refuse_instance(op->store, g_ptr_array_index(records, 0), typed, error);
     }
     return ret->uuid != NULL;
 }
 
-/* A host comes before an instance, because an owner can give an instance any name. */
+/* A route says what it names, and a command line does not. Then a host comes before an instance,
+ * because an owner can give an instance any name. */
 static bool
-find_recovery(MskCommandCall *call, Recovery *ret, GError **error)
+find_recovery(MskOperation *op, Recovery *ret, GError **error)
 {
-    const char *name = call->arguments[0];
-    g_autofree char *typed = msk_quoted(name);
+    const char *any = msk_operation_text(op, "recovery", NULL);
+    const char *host_name = msk_operation_text(op, "host", any);
+    const char *instance = msk_operation_text(op, "instance", any);
+    const char *uuid = msk_operation_text(op, "notification", any);
     g_autoptr(GError) no_host = NULL;
-    g_autoptr(MskHost) host = msk_command_find_host(call, name, &no_host);
-    g_autoptr(MskInstanceNames) names = msk_instance_names_new(call->config, call->store);
+    g_autoptr(MskHost) host =
+        host_name != NULL ? msk_find_host(op->store, host_name, &no_host) : NULL;
 
+    ret->name = host_name != NULL ? host_name : instance != NULL ? instance : uuid;
+    msk_operation_words(op, MSK_WORDS(ret->name));
     if (host != NULL) {
-        return find_of_host(call, host, ret, error);
+        return find_of_host(op, host, ret, error);
     }
-    if (!g_error_matches(no_host, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE)) {
+    if (no_host != NULL &&
+        (any == NULL || !g_error_matches(no_host, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE))) {
         g_propagate_error(error, g_steal_pointer(&no_host));
         return false;
     }
-    msk_log_set_level(MSK_LOG_WARNING);
-    g_autoptr(GPtrArray) records = msk_find_down(call->store, names, name, error);
+    g_autofree char *typed = msk_quoted(ret->name);
 
-    if (records == NULL || records->len > 0) {
-        return records != NULL && find_of_instance(call, records, typed, ret, error);
+    if (instance != NULL) {
+        g_autoptr(MskInstanceNames) names = msk_operation_names(op, instance, error);
+        g_autoptr(GPtrArray) records =
+            names != NULL ? msk_find_down(op->store, names, instance, error) : NULL;
+
+        if (records == NULL || records->len > 0) {
+            return records != NULL && find_of_instance(op, records, typed, ret, error);
+        }
     }
-    if (!g_uuid_string_is_valid(name)) {
-        g_set_error(
-            error, MSK_ERROR, MSK_ERROR_INVALID,
-            "%s is not a notification UUID, a host, or an instance with a recovery of its own; "
-            "'masakari-status hosts' shows what is being recovered",
-            typed);
+    if (uuid == NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "no instance with the UUID or the name %s waits for its recovery; nothing was "
+                    "changed. 'masakari-status hosts' lists those that do",
+                    typed);
         return false;
     }
-    *ret = (Recovery){.uuid = g_strdup(name), .subject = g_strconcat("notification ", name, NULL)};
+    if (!g_uuid_string_is_valid(uuid)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "%s is not a notification UUID%s; 'masakari-status hosts' shows what is being "
+                    "recovered",
+                    typed, any != NULL ? ", a host, or an instance with a recovery of its own" : "");
+        return false;
+    }
+    ret->uuid = g_strdup(uuid);
+    ret->subject = g_strconcat("notification ", uuid, NULL);
     return true;
 }
 
+/* Sets @error for a change of a notification that was refused. Returns: whether it was made. */
 static bool
-change_notification(MskCommandCall *call, const char *uuid, ChangeNotification change,
-                    const char *why_useless, GError **error)
+is_done(MskStoreResult result, const char *uuid, const char *why_useless, GError **error)
 {
-    MskStoreResult result = change(call->store, uuid, error);
-
     if (result == MSK_STORE_NOT_FOUND) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "there is no notification %s", uuid);
+        g_set_error(error, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE, "there is no notification %s", uuid);
     } else if (result == MSK_STORE_IN_USE) {
         g_set_error(
             error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -210,26 +223,26 @@ find_retried_flow(const MskNotification *notification, const MskHostRecord *host
 
 /* The engine starts a program at most once for a notification, unless it is repeatable. */
 static bool
-check_programs(MskCommandCall *call, const Recovery *recovery, GError **error)
+check_programs(MskOperation *op, const Recovery *recovery, GError **error)
 {
     g_autoptr(MskNotification) notification = NULL;
     g_autoptr(MskHostRecord) host = NULL;
     g_autoptr(GPtrArray) runs = NULL;
     MskFlowKind kind = MSK_FLOW_INSTANCE;
     MskStoreResult result =
-        msk_store_notification_get(call->store, recovery->uuid, &notification, error);
+        msk_store_notification_get(op->store, recovery->uuid, &notification, error);
 
     if (result == MSK_STORE_DONE) {
-        result = msk_store_host_record(call->store, notification->source_host_uuid, &host, error);
+        result = msk_store_host_record(op->store, notification->source_host_uuid, &host, error);
     }
     if (result != MSK_STORE_DONE || !find_retried_flow(notification, host, &kind)) {
         return result != MSK_STORE_FAILED;
     }
-    if (msk_store_progress_list(call->store, notification->uuid, &runs, error) != MSK_STORE_DONE) {
+    if (msk_store_progress_list(op->store, notification->uuid, &runs, error) != MSK_STORE_DONE) {
         return false;
     }
-    const MskTaskProgress *blocker = msk_engine_flows_find_blocker(call->config, kind, runs);
-    g_autofree char *typed = msk_quoted(call->arguments[0]);
+    const MskTaskProgress *blocker = msk_engine_flows_find_blocker(op->config, kind, runs);
+    g_autofree char *typed = msk_quoted(recovery->name);
 
     if (blocker != NULL) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -245,11 +258,11 @@ check_programs(MskCommandCall *call, const Recovery *recovery, GError **error)
 }
 
 bool
-msk_manage_recovery_retry(MskCommandCall *call, GError **error)
+msk_operate_recovery_retry(MskOperation *op, GError **error)
 {
     g_auto(Recovery) recovery = {0};
 
-    if (!find_recovery(call, &recovery, error)) {
+    if (!find_recovery(op, &recovery, error)) {
         return false;
     }
     if (recovery.to_fence != NULL) {
@@ -259,53 +272,72 @@ msk_manage_recovery_retry(MskCommandCall *call, GError **error)
                     recovery.subject);
         return false;
     }
-    return check_programs(call, &recovery, error) &&
-           change_notification(
-               call, recovery.uuid, msk_store_retry_now,
-               "is outdated: it is finished, its instance has moved, or its host has "
-               "been evacuated, is back, was reported again or was removed",
-               error) &&
-           msk_manage_record(call, MSK_WORDS("recovery", "retry", call->arguments[0]), error) &&
-           msk_manage_say(error,
-                          "The recovery of %s is tried again now; 'masakari-status hosts' shows "
-                          "what it waits for.",
-                          recovery.subject);
+    g_autoptr(MskEvent) event = msk_operation_event(op);
+
+    if (!check_programs(op, &recovery, error) ||
+        !is_done(msk_store_retry_now(op->store, recovery.uuid, event, error), recovery.uuid,
+                 "is outdated: it is finished, its instance has moved, or its host has "
+                 "been evacuated, is back, was reported again or was removed",
+                 error)) {
+        return false;
+    }
+    msk_operation_say(op,
+                      "The recovery of %s is tried again now; 'masakari-status hosts' shows "
+                      "what it waits for.",
+                      recovery.subject);
+    return true;
 }
 
-static MskStoreResult
-cancel(MskStore *store, const char *uuid, GError **error)
+static bool
+withdraw_fence_request(MskOperation *op, const Recovery *recovery, GError **error)
 {
-    return msk_store_cancel(store, uuid, "Cancelled with masakari-manage.", error);
+    MskRecoveryContext context;
+    const MskOperator who = msk_operation_operator(op, &context);
+    g_autofree char *typed = msk_quoted(recovery->name);
+
+    if (!msk_withdraw_fence_request(&who, recovery->to_fence, error)) {
+        return false;
+    }
+    msk_operation_say(op,
+                      "The request to fence %s is withdrawn. It is not fenced for this "
+                      "storage outage, unless you run: masakari-manage host fence %s",
+                      recovery->subject, typed);
+    return true;
+}
+
+/* Returns: (transfer full) for the notification. */
+static char *
+describe_cancellation(const MskActor *actor)
+{
+    const char *how =
+        g_str_equal(actor->door, MSK_DOOR_MANAGE) ? "with masakari-manage" : "through the API";
+
+    return actor->reason != NULL ? g_strdup_printf("Cancelled %s (reason: %s).", how, actor->reason)
+                                 : g_strdup_printf("Cancelled %s.", how);
 }
 
 bool
-msk_manage_recovery_cancel(MskCommandCall *call, GError **error)
+msk_operate_recovery_cancel(MskOperation *op, GError **error)
 {
     g_auto(Recovery) recovery = {0};
-    g_autofree char *typed = msk_quoted(call->arguments[0]);
 
-    if (!find_recovery(call, &recovery, error)) {
+    if (!find_recovery(op, &recovery, error)) {
         return false;
     }
     if (recovery.to_fence != NULL) {
-        const MskRecoveryContext context = {.store = call->store};
-        const MskOperator who = {.context = &context, .user = msk_manage_user()};
-
-        return msk_withdraw_fence_request(&who, recovery.to_fence, error) &&
-               msk_manage_record(call, MSK_WORDS("recovery", "cancel", call->arguments[0]),
-                                 error) &&
-               msk_manage_say(error,
-                              "The request to fence %s is withdrawn. It is not fenced for this "
-                              "storage outage, unless you run: masakari-manage host fence %s",
-                              recovery.subject, typed);
+        return withdraw_fence_request(op, &recovery, error);
     }
-    return change_notification(call, recovery.uuid, cancel, "has ended and gets no further attempt",
-                               error) &&
-           msk_manage_record(call, MSK_WORDS("recovery", "cancel", call->arguments[0]), error) &&
-           msk_manage_say(
-               error,
-               "The recovery of %s is cancelled. Requests that were sent still take effect. "
-               "What else is down stays down until you "
-               "run: masakari-manage recovery retry %s",
-               recovery.subject, recovery.uuid);
+    g_autoptr(MskEvent) event = msk_operation_event(op);
+    g_autofree char *message = describe_cancellation(&op->actor);
+
+    if (!is_done(msk_store_cancel(op->store, recovery.uuid, message, event, error), recovery.uuid,
+                 "has ended and gets no further attempt", error)) {
+        return false;
+    }
+    msk_operation_say(op,
+                      "The recovery of %s is cancelled. Requests that were sent still take effect. "
+                      "What else is down stays down until you "
+                      "run: masakari-manage recovery retry %s",
+                      recovery.subject, recovery.uuid);
+    return true;
 }

@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-/* masakari-manage finding acknowledge, finding unacknowledge and monitor forget. */
+/* The commands finding acknowledge, finding unacknowledge and monitor forget. */
 
 #include "base/datetime.h"
 #include "base/error.h"
 #include "checks/results.h"
-#include "manage/commands.h"
-#include "program/find.h"
+#include "operate/commands/commands.h"
 #include "store/records/monitors.h"
-
-#include <string.h>
 
 #define MAX_TYPOS 3
 
@@ -39,37 +36,28 @@ check_name(const char *name, GError **error)
     return false;
 }
 
-/* Returns: whether --host, if it was given, means a host or a machine. */
+/* Returns: whether "host", if it was given, means a host or a machine. */
 static bool
-read_host(MskCommandCall *call, char **ret_host, GError **error)
+read_host(MskOperation *op, char **ret_host, GError **error)
 {
-    const char *typed = msk_command_option(call, "--host", NULL);
+    const char *typed = msk_operation_text(op, "host", NULL);
 
-    return check_name(call->arguments[0], error) && msk_command_store(call, error) != NULL &&
+    return check_name(msk_operation_text(op, "name", ""), error) &&
            (typed == NULL ||
-            (*ret_host = msk_find_machine(call->store, call->config, typed, error)) != NULL);
+            (*ret_host = msk_find_machine(op->store, op->config, typed, error)) != NULL);
 }
 
 static bool
-read_terms(const MskCommandCall *call, MskAcknowledge *ret, GError **error)
+read_terms(const MskOperation *op, MskAcknowledge *ret, GError **error)
 {
-    const char *duration = msk_command_option(call, "--for", NULL);
-
-    ret->reason = msk_command_option(call, "--reason", "");
-    if (ret->reason[strspn(ret->reason, " \t")] == '\0' || duration == NULL) {
+    ret->reason = op->actor.reason;
+    if (ret->reason == NULL || msk_operation_text(op, "for", NULL) == NULL) {
         g_set_error(
             error, MSK_ERROR, MSK_ERROR_INVALID,
             "an acknowledgement needs a reason and an end: add --reason TEXT --for DURATION");
         return false;
     }
-    if (!msk_duration_parse(duration, &ret->duration_us) || ret->duration_us == 0) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "--for '%s' is not a duration; write a number above 0 and a unit, such as 30m, "
-                    "2h or 7d",
-                    duration);
-        return false;
-    }
-    return true;
+    return msk_operation_duration(op, &ret->duration_us, error);
 }
 
 static unsigned
@@ -89,46 +77,49 @@ count_covered(const GPtrArray *findings, const MskAcknowledge *request)
 }
 
 bool
-msk_manage_finding_acknowledge(MskCommandCall *call, GError **error)
+msk_operate_finding_acknowledge(MskOperation *op, GError **error)
 {
-    MskAcknowledge request = {.name = call->arguments[0], .user = msk_manage_user()};
+    MskAcknowledge request = {.name = msk_operation_text(op, "name", ""), .user = op->actor.name};
     g_autoptr(GPtrArray) findings = NULL;
     g_autofree char *host = NULL;
 
-    if (!read_terms(call, &request, error) || !read_host(call, &host, error)) {
+    if (!read_terms(op, &request, error) || !read_host(op, &host, error)) {
         return false;
     }
-    g_autoptr(MskEvent) event = msk_manage_event(
-        MSK_WORDS("finding", "acknowledge", request.name, "--reason", request.reason, "--for",
-                  msk_command_option(call, "--for", ""), host != NULL ? "--host" : NULL, host));
+    msk_operation_words(op, MSK_WORDS(request.name, "--for", msk_operation_text(op, "for", ""),
+                                      host != NULL ? "--host" : NULL, host));
+    g_autoptr(MskEvent) event = msk_operation_event(op);
 
     request.host = host;
     request.event = event;
-    if (msk_store_findings(call->store, &findings, error) != MSK_STORE_DONE ||
-        msk_store_acknowledge(call->store, &request, error) != MSK_STORE_DONE) {
+    MskStoreResult result = msk_store_findings(op->store, &findings, error);
+
+    if (result != MSK_STORE_DONE ||
+        (result = msk_store_acknowledge(op->store, &request, error)) == MSK_STORE_FAILED) {
         return msk_command_failed(error);
     }
     g_autofree char *end = msk_date_text((MskWallTime){g_get_real_time() + request.duration_us});
     unsigned n_open = count_covered(findings, &request);
 
-    return msk_manage_say(
-        error, "%s is acknowledged for %s until %s. That covers %u stored finding%s.", request.name,
+    op->result = result == MSK_STORE_DONE ? MSK_OPERATION_DONE : MSK_OPERATION_UNCHANGED;
+    msk_operation_say(op, "%s is acknowledged for %s until %s. That covers %u stored finding%s.", request.name,
         host != NULL ? host : "all hosts", end, n_open, n_open == 1 ? "" : "s");
+    return true;
 }
 
 bool
-msk_manage_finding_unacknowledge(MskCommandCall *call, GError **error)
+msk_operate_finding_unacknowledge(MskOperation *op, GError **error)
 {
-    const char *name = call->arguments[0];
+    const char *name = msk_operation_text(op, "name", "");
     g_autofree char *host = NULL;
 
-    if (!read_host(call, &host, error)) {
+    if (!read_host(op, &host, error)) {
         return false;
     }
-    g_autoptr(MskEvent) event = msk_manage_event(
-        MSK_WORDS("finding", "unacknowledge", name, host != NULL ? "--host" : NULL, host));
+    msk_operation_words(op, MSK_WORDS(name, host != NULL ? "--host" : NULL, host));
+    g_autoptr(MskEvent) event = msk_operation_event(op);
     MskStoreResult result = msk_store_acknowledge(
-        call->store, &(MskAcknowledge){.name = name, .host = host, .event = event}, error);
+        op->store, &(MskAcknowledge){.name = name, .host = host, .event = event}, error);
 
     if (result == MSK_STORE_NOT_FOUND) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -136,16 +127,18 @@ msk_manage_finding_unacknowledge(MskCommandCall *call, GError **error)
                     host != NULL ? " for " : "", host != NULL ? host : "");
         return false;
     }
-    return result == MSK_STORE_DONE
-               ? msk_manage_say(error, "The acknowledgement of %s has ended.", name)
-               : msk_command_failed(error);
+    if (result != MSK_STORE_DONE) {
+        return msk_command_failed(error);
+    }
+    msk_operation_say(op, "The acknowledgement of %s has ended.", name);
+    return true;
 }
 
 bool
-msk_manage_monitor_forget(MskCommandCall *call, GError **error)
+msk_operate_monitor_forget(MskOperation *op, GError **error)
 {
-    const char *name = call->arguments[0];
-    const char *monitor = msk_command_option(call, "--monitor", NULL);
+    const char *name = msk_operation_text(op, "host", "");
+    const char *monitor = msk_operation_text(op, "monitor", NULL);
     MskSenderKind kind = msk_sender_kind_parse(monitor);
 
     if (monitor != NULL && kind == MSK_N_SENDER_KINDS) {
@@ -154,10 +147,9 @@ msk_manage_monitor_forget(MskCommandCall *call, GError **error)
                     monitor);
         return false;
     }
-    if (msk_command_store(call, error) == NULL) {
-        return false;
-    }
-    MskStoreResult result = msk_store_senders_forget(call->store, name, kind, error);
+    msk_operation_words(op, MSK_WORDS(name, monitor != NULL ? "--monitor" : NULL, monitor));
+    g_autoptr(MskEvent) event = msk_operation_event(op);
+    MskStoreResult result = msk_store_senders_forget(op->store, name, kind, event, error);
 
     if (result == MSK_STORE_NOT_FOUND) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND,
@@ -168,11 +160,8 @@ msk_manage_monitor_forget(MskCommandCall *call, GError **error)
     if (result != MSK_STORE_DONE) {
         return msk_command_failed(error);
     }
-    return msk_manage_record(
-               call,
-               MSK_WORDS("monitor", "forget", name, monitor != NULL ? "--monitor" : NULL, monitor),
-               error) &&
-           msk_manage_say(error, "The %s of %s %s no longer expected to check in.",
+    msk_operation_say(op, "The %s of %s %s no longer expected to check in.",
                           monitor != NULL ? msk_sender_kind_title(kind) : "monitors", name,
                           monitor != NULL ? "is" : "are");
+    return true;
 }

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* Runs a command of src/operate: it turns the command line into arguments, asks before a dangerous
+ * act, prints the messages or the answer, and follows planned work until it has ended. */
+
+#include "manage/commands.h"
+
+#include "base/error.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "operate/commands/operation.h"
+
+#include <string.h>
+
+#define POLL_US        50000u
+#define OUTAGE_POLL_US 2000000u
+
+/* ---- the arguments ----------------------------------------------------------------------- */
+
+/* Returns: (transfer full) "dry_run" for "--dry-run", and "host" for "[HOST]". */
+static char *
+key_of(const char *form)
+{
+    static const char *const keys[][2] = {
+        {"HOST...", "hosts"}, {"HOST|INSTANCE|NOTIFICATION", "recovery"}, {"on|off", "state"}};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
+        if (g_str_equal(form, keys[i][0])) {
+            return g_strdup(keys[i][1]);
+        }
+    }
+    form += strspn(form, "-[");
+    return g_strdelimit(g_ascii_strdown(form, (gssize) strcspn(form, " ]")), "-", '_');
+}
+
+/* @value: (transfer full) */
+static void
+set_argument(json_t *arguments, const char *form, json_t *value)
+{
+    g_autofree char *key = key_of(form);
+
+    (void) json_object_set_new(arguments, key, value); /* needs only memory */
+}
+
+static json_t *
+list_of(char **words)
+{
+    json_t *list = json_array();
+
+    for (; *words != NULL; words++) {
+        (void) json_array_append_new(list, msk_json_text(*words)); /* needs only memory */
+    }
+    return list;
+}
+
+static json_t *
+read_arguments(const MskCommandCall *call)
+{
+    const MskCommand *command = call->command;
+    json_t *arguments = json_object();
+
+    for (size_t i = 0; i < MSK_COMMAND_MAX_ARGUMENTS && command->arguments[i] != NULL &&
+                       call->arguments[i] != NULL;
+         i++) {
+        set_argument(arguments, command->arguments[i],
+                     g_str_has_suffix(command->arguments[i], "...")
+                         ? list_of(call->arguments + i)
+                         : msk_json_text(call->arguments[i]));
+    }
+    for (size_t i = 0; i < MSK_COMMAND_MAX_OPTIONS && command->options[i].form != NULL; i++) {
+        const char *form = command->options[i].form;
+        g_autofree char *name = g_strndup(form, strcspn(form, " "));
+        const char *value = msk_command_option(call, name, NULL);
+
+        if (value != NULL) {
+            set_argument(arguments, form,
+                         g_str_equal(form, name) ? json_true() : msk_json_text(value));
+        }
+    }
+    return arguments;
+}
+
+static bool
+has_option(const MskCommand *command, const char *form)
+{
+    for (size_t i = 0; i < MSK_COMMAND_MAX_OPTIONS; i++) {
+        if (g_strcmp0(command->options[i].form, form) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- planned work ------------------------------------------------------------------------ */
+
+static bool
+say_end(MskOperation *op, const MskWork *work, GError **error)
+{
+    g_autofree char *title = msk_work_title(work);
+    g_autofree char *reason = msk_printable(work->reason);
+    bool is_wanted = work->state == MSK_WORK_CANCELLED && g_str_equal(op->command, "work cancel");
+
+    if (work->state != MSK_WORK_DONE && !is_wanted) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "the %s was not completed: %s%s", title,
+                    reason,
+                    work->kind == MSK_WORK_POWER_ON
+                        ? ". Check its power supply and its BMC; 'masakari-status hosts' shows "
+                          "whether instances wait for it"
+                        : "");
+        return false;
+    }
+    if (work->state == MSK_WORK_DONE && work->kind == MSK_WORK_DRAIN) {
+        msk_operation_say(op,
+                          "Host %s was drained and put on maintenance. To undo that, run: "
+                          "masakari-manage host return %s --move-back",
+                          work->host, work->host);
+    } else {
+        msk_operation_say(op, "The %s is %s.", title, is_wanted ? "cancelled" : "complete");
+    }
+    op->result = MSK_OPERATION_DONE;
+    return true;
+}
+
+/* The engines outlast an outage of the database, so this does too.
+ * @unwritten: ends it, because nobody reads the progress any more. */
+static bool
+follow(MskOperation *op, GError *const *unwritten, GError **error)
+{
+    /* A command that has changed the work has shown its steps. */
+    g_autoptr(MskWork) shown =
+        op->result == MSK_OPERATION_ACCEPTED ? msk_work_copy(op->work) : NULL;
+
+    for (bool was_failing = false; *unwritten == NULL;
+         g_usleep(was_failing ? OUTAGE_POLL_US : POLL_US)) {
+        g_autoptr(GError) outage = NULL;
+        g_autoptr(MskWork) work = NULL;
+
+        if (msk_store_work(op->store, op->work->uuid, &work, &outage) == MSK_STORE_NOT_FOUND) {
+            g_set_error_literal(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                                "the work has ended, as its host was removed");
+            return false;
+        }
+        if (work == NULL && !was_failing) {
+            msk_operation_say(op, "Waiting: %s", outage->message);
+        }
+        was_failing = work == NULL;
+        if (work == NULL) {
+            continue;
+        }
+        msk_operation_say_steps(op, work, shown);
+        if (work->state != MSK_WORK_OPEN) {
+            return say_end(op, work, error);
+        }
+        msk_work_free(shown);
+        shown = g_steal_pointer(&work);
+    }
+    return true;
+}
+
+/* ---- the command ------------------------------------------------------------------------- */
+
+/* @data: a GError *, for the first failure. */
+static void
+print_message(const char *line, void *data)
+{
+    GError **unwritten = data;
+
+    if (*unwritten == NULL) {
+        (void) msk_manage_say(unwritten, "%s", line); /* it is reported at the end */
+    }
+}
+
+/* The command checks everything again afterwards, as the question can wait long for its answer. */
+static bool
+ask(MskOperation *op, json_t *arguments, GError **error)
+{
+    set_argument(arguments, "--dry-run", json_true());
+    if (!msk_operation_run(op, error) ||
+        (op->warning != NULL && !msk_manage_confirm(op->warning, error))) {
+        return false;
+    }
+    set_argument(arguments, "--dry-run", json_false());
+    msk_operation_clear(op);
+    return true;
+}
+
+static bool
+open_operation(MskCommandCall *call, MskOperation *op, GError **error)
+{
+    op->store = msk_command_store(call, error);
+    if (op->store == NULL) {
+        return false;
+    }
+    /* Listeners select these events by their publisher, which upstream is always the API. */
+    call->events = msk_event_notifier_new(call->config, "masakari-api", error);
+    op->events = (MskEventSource){.notifier = call->events,
+                                  .context = {.user_name = op->actor.name,
+                                              .request_id = op->actor.request_id,
+                                              .time_us = g_get_real_time()}};
+    msk_log_set_level(MSK_LOG_WARNING); /* the command says itself what it does */
+    return call->events != NULL;
+}
+
+bool
+msk_manage_operate(MskCommandCall *call, GError **error)
+{
+    json_auto_t *arguments = read_arguments(call);
+    g_autoptr(GError) unwritten = NULL;
+    bool is_json = msk_command_flag(call, "--json");
+    bool asks = has_option(call->command, "--yes") && !msk_command_flag(call, "--yes");
+    g_auto(MskOperation) op = {.command = call->command->name,
+                               .arguments = arguments,
+                               .actor = msk_manage_actor(call),
+                               .config = call->config,
+                               .may_query = true,
+                               .on_message = is_json ? NULL : print_message,
+                               .data = &unwritten};
+    bool is_done = open_operation(call, &op, error) && (!asks || ask(&op, arguments, error)) &&
+                   msk_operation_run(&op, error) &&
+                   (op.work == NULL || op.result == MSK_OPERATION_DRY_RUN ||
+                    msk_command_flag(call, "--no-wait") || follow(&op, &unwritten, error));
+
+    if (!is_done && is_json) {
+        msk_operation_explain(&op, error);
+    } else if (is_json) {
+        return msk_manage_print_json(msk_operation_answer(&op), error);
+    } else if (is_done && unwritten != NULL) {
+        g_propagate_error(error, g_steal_pointer(&unwritten));
+        return false;
+    }
+    return is_done;
+}

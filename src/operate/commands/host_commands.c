@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The commands for failed hosts, and pauses. engine/failure/operator_commands.c has their rules. */
+
+#include "operate/commands/commands.h"
+
+#include "base/error.h"
+#include "base/host_name.h"
+#include "base/text.h"
+#include "store/records/host_states.h"
+#include "store/records/pauses.h"
+
+/* Says when something keeps the engines from carrying out the command. */
+static bool
+say_outlook(MskOperation *op, const MskHost *host, GError **error)
+{
+    g_auto(MskHostOverview) overview = {0};
+    bool is_running = false;
+
+    if (msk_store_host_overview(op->store, &overview, error) != MSK_STORE_DONE ||
+        !msk_has_engine(op->store, &is_running, error)) {
+        return false;
+    }
+    msk_operation_say(
+        op, "%s",
+        msk_pause_find(overview.pauses, host->failover_segment_id) != NULL
+            ? "The recovery is paused; it continues after 'masakari-manage recovery resume'."
+        : is_running ? "'masakari-status hosts' shows how the recovery proceeds."
+                     : "No masakari-engine is running; the recovery continues when one is started.");
+    return true;
+}
+
+/* A request from a page says which host and which failure its operator has seen there. */
+static bool
+check_intent(const MskOperation *op, const MskHostRecord *status, GError **error)
+{
+    const char *confirmed = msk_operation_text(op, "confirm", NULL);
+
+    if (confirmed != NULL && !msk_host_name_equal(confirmed, status->host->name)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "the confirmation is not the name of host %s; nothing was changed",
+                    status->host->name);
+        return false;
+    }
+    return json_object_get(op->arguments, "failure_id") == NULL ||
+           msk_check_failure(status, msk_operation_text(op, "failure_id", NULL), error);
+}
+
+bool
+msk_operate_host_fence(MskOperation *op, GError **error)
+{
+    MskOperator who;
+    g_autoptr(MskHostRecord) status = msk_operation_host(op, error);
+
+    if (status == NULL || !check_intent(op, status, error) ||
+        !msk_operation_open_backend(op, &who, error) || !msk_check_fence(&who, status, error)) {
+        return false;
+    }
+    if (msk_operation_warn(op, "Fencing %s also ends its instances that do not use that storage.",
+                           status->host->name)) {
+        return true;
+    }
+    if (!msk_request_fence(&who, status->host, error)) {
+        return false;
+    }
+    msk_operation_say(op,
+                      "Host %s will be fenced and evacuated unless its storage returns first. "
+                      "Its monitor and other hosts have to confirm that only it has lost that "
+                      "storage; 'masakari-status hosts' shows what it waits for.",
+                      status->host->name);
+    return say_outlook(op, status->host, error);
+}
+
+/* Pacemaker is not told from here: a cluster on this machine need not be that of the host. */
+static void
+say_pacemaker_step(MskOperation *op, const char *name)
+{
+    g_autofree char *quoted = msk_quoted(name);
+
+    msk_operation_say(op,
+                      "If Pacemaker fences %s, it still tries to, and will power the host off "
+                      "after its repair. While the host is off, run as root on a cluster "
+                      "member: stonith_admin --confirm %s",
+                      quoted, quoted);
+}
+
+bool
+msk_operate_host_confirm_off(MskOperation *op, GError **error)
+{
+    MskOperator who;
+    g_autoptr(MskHostRecord) status = msk_operation_host(op, error);
+    /* A page shows the warning at once. The act itself always watches for signs of life. */
+    bool watches = op->may_query || !msk_operation_flag(op, "dry_run");
+
+    if (status == NULL || !check_intent(op, status, error) ||
+        !msk_check_confirmable(status, error) ||
+        (watches && (!msk_operation_open_backend(op, &who, error) ||
+                     !msk_check_confirm_off(&who, status, error)))) {
+        return false;
+    }
+    const char *name = status->host->name;
+
+    if (msk_operation_warn(op,
+                           "Confirm only a host that you know is powered off. If %s is "
+                           "running, its instances will run twice and corrupt their disks.",
+                           name)) {
+        return true;
+    }
+    if (!msk_confirm_off(&who, status->host, error)) {
+        return false;
+    }
+    msk_operation_say(op, "Host %s is confirmed off, so its instances can be evacuated.", name);
+    if (!say_outlook(op, status->host, error)) {
+        return false;
+    }
+    say_pacemaker_step(op, name);
+    return true;
+}
+
+static gboolean
+is_same_host(const void *a, const void *b)
+{
+    return g_str_equal(((const MskHostRecord *) a)->host->uuid,
+                       ((const MskHostRecord *) b)->host->uuid);
+}
+
+/* All hosts are checked before the first is released. */
+bool
+msk_operate_recovery_release(MskOperation *op, GError **error)
+{
+    g_autoptr(GPtrArray) hosts =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_host_record_free);
+    const json_t *names = json_object_get(op->arguments, "hosts");
+
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        g_autoptr(MskHost) host =
+            msk_find_host(op->store, json_string_value(json_array_get(names, i)), error);
+        g_autoptr(MskHostRecord) status =
+            host != NULL ? msk_find_host_record(op->store, host, error) : NULL;
+
+        if (status == NULL || !check_intent(op, status, error) ||
+            !msk_check_release(status, error)) {
+            return false;
+        }
+        if (!g_ptr_array_find_with_equal_func(hosts, status, is_same_host, NULL)) {
+            g_ptr_array_add(hosts, g_steal_pointer(&status));
+        }
+    }
+    MskRecoveryContext context;
+    const MskOperator who = msk_operation_operator(op, &context);
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = ((const MskHostRecord *) hosts->pdata[i])->host;
+
+        if (!msk_release(&who, host, error)) {
+            return false;
+        }
+        msk_operation_say(op, "Host %s may pass the storm, storage and rate gates.", host->name);
+        if (i + 1 == hosts->len && !say_outlook(op, host, error)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool
+msk_operate_instance_give_up(MskOperation *op, GError **error)
+{
+    const char *name = msk_operation_text(op, "instance", "");
+    g_autoptr(MskInstanceNames) names = msk_operation_names(op, name, error);
+    g_autoptr(GPtrArray) records =
+        names != NULL ? msk_find_down(op->store, names, name, error) : NULL;
+    g_autofree char *typed = msk_quoted(name);
+
+    if (records == NULL) {
+        return false;
+    }
+    if (records->len == 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "no instance with the UUID or the name %s waits for its recovery; nothing was "
+                    "changed. 'masakari-status hosts' lists those that do. An instance of a dead "
+                    "host waits only after an attempt to evacuate it",
+                    typed);
+        return false;
+    }
+    MskRecoveryContext context;
+    const MskOperator who = msk_operation_operator(op, &context);
+
+    for (unsigned i = 0; i < records->len; i++) {
+        g_autoptr(GError) refusal = NULL;
+
+        if (!msk_give_up_instance(&who, g_ptr_array_index(records, i), &refusal)) {
+            g_autofree char *text = msk_instance_names_put_in(names, refusal->message);
+
+            g_set_error_literal(error, refusal->domain, refusal->code, text);
+            return false;
+        }
+    }
+    msk_operation_say(op, "Instance %s is not recovered from its present failure.", typed);
+    return true;
+}
+
+/* ---- pauses ------------------------------------------------------------------------------ */
+
+/* @ret: (out) (transfer full) NULL without a segment. */
+static bool
+read_segment(MskOperation *op, MskSegment **ret, GError **error)
+{
+    const char *name = msk_operation_text(op, "segment", NULL);
+
+    return name == NULL || (*ret = msk_find_segment(op->store, name, error)) != NULL;
+}
+
+bool
+msk_operate_recovery_pause(MskOperation *op, GError **error)
+{
+    g_autoptr(MskSegment) segment = NULL;
+    int64_t duration_us = 0;
+    MskPause *pause = NULL;
+
+    if (!msk_operation_duration(op, &duration_us, error) || !read_segment(op, &segment, error)) {
+        return false;
+    }
+    MskStoreResult result =
+        msk_store_pause(op->store, segment, duration_us, &op->actor, &pause, error);
+
+    if (result == MSK_STORE_FAILED) {
+        return false;
+    }
+    g_autofree char *scope = msk_pause_scope(pause);
+    g_autofree char *end = msk_pause_end(pause);
+
+    if (result == MSK_STORE_IN_USE) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "%s has already paused the recovery of %s %s; nothing was changed. To replace "
+                    "that pause, run 'masakari-manage recovery resume'%s first",
+                    pause->user, scope, end, pause->segment != NULL ? " with --segment" : "");
+    } else {
+        msk_operation_say(op,
+                          "The recovery of %s is paused %s: none is fenced or evacuated. Crashed "
+                          "instances are still restarted.",
+                          scope, end);
+    }
+    msk_pause_free(pause);
+    return result == MSK_STORE_DONE;
+}
+
+static void
+say_pauses(MskOperation *op, const GPtrArray *pauses, const char *state)
+{
+    for (unsigned i = 0; i < pauses->len; i++) {
+        const MskPause *pause = g_ptr_array_index(pauses, i);
+        g_autofree char *scope = msk_pause_scope(pause);
+
+        msk_operation_say(op, "The recovery of %s, paused by %s, is %s.", scope, pause->user, state);
+    }
+}
+
+bool
+msk_operate_recovery_resume(MskOperation *op, GError **error)
+{
+    g_autoptr(MskSegment) segment = NULL;
+    g_autoptr(GPtrArray) ended = NULL;
+    g_auto(MskHostOverview) left = {0};
+
+    if (!read_segment(op, &segment, error) ||
+        msk_store_resume(op->store, segment, &op->actor, &ended, error) !=
+            MSK_STORE_DONE ||
+        msk_store_host_overview(op->store, &left, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    if (ended->len == 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "%s; nothing was changed%s",
+                    segment != NULL ? "this segment has no pause of its own"
+                                    : "no recovery is paused",
+                    left.pauses->len > 0 ? ". Without --segment, every pause ends" : "");
+        return false;
+    }
+    say_pauses(op, ended, "resumed");
+    say_pauses(op, left.pauses, "still paused");
+    return true;
+}

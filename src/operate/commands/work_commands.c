@@ -1,0 +1,387 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The commands for planned work. engine/planned/work_commands.c stores it, and an engine carries
+ * it out. */
+
+#include "operate/commands/commands.h"
+
+#include "base/error.h"
+#include "base/host_name.h"
+#include "base/text.h"
+#include "engine/core/host_backend.h"
+#include "engine/failure/host_fencing.h"
+#include "engine/planned/work_commands.h"
+#include "engine/planned/work_plan.h"
+#include "store/records/host_states.h"
+#include "store/records/kvm_hosts.h"
+
+static bool
+hand_over(MskOperation *op, const MskWork *work, MskOperationResult result, GError **error)
+{
+    bool has_engine = false;
+
+    if (!msk_has_engine(op->store, &has_engine, error)) {
+        return false;
+    }
+    if (!has_engine && work->state == MSK_WORK_OPEN) {
+        msk_operation_say(op, "No masakari-engine is running; the work waits until one is started.");
+    }
+    op->work = msk_work_copy(work);
+    op->result = result;
+    return true;
+}
+
+/* ---- ordering ---------------------------------------------------------------------------- */
+
+static MskWork *
+new_work(const MskOperation *op, MskWorkKind kind, const MskHost *host)
+{
+    MskWork *work = msk_work_new(kind, host, op->actor.name);
+
+    work->user_reason = g_strdup(op->actor.reason);
+    return work;
+}
+
+static void
+say_plan(MskOperation *op, const MskOperator *who, const MskWork *work)
+{
+    g_autofree char *title = msk_work_title(work);
+
+    msk_operation_say(op, "Plan for the %s:", title);
+    msk_operation_say_steps(op, work, NULL);
+    if (work->steps->len == 0) {
+        msk_operation_say(op, "  %s",
+                          work->kind == MSK_WORK_POWER_ON ? "its fence devices switch it on"
+                                                          : "no instance has to move");
+    }
+    g_autofree char *risk = work->kind == MSK_WORK_DRAIN && msk_check_plan(work, NULL)
+                                ? msk_find_drain_risk(who->context, work)
+                                : NULL;
+
+    if (risk != NULL) {
+        msk_operation_say(op, "Warning: %s.", risk);
+    }
+}
+
+/* @work: (nullable) NULL if it could not be prepared. */
+static bool
+order_prepared(MskOperation *op, const MskOperator *who, const MskWork *work, GError **error)
+{
+    if (work == NULL) {
+        return msk_command_failed(error);
+    }
+    say_plan(op, who, work);
+    if (!msk_check_plan(work, error)) {
+        return false;
+    }
+    if (msk_operation_end_dry_run(op)) {
+        op->work = msk_work_copy(work);
+        msk_operation_say(op, "This was a dry run; nothing was changed.");
+        return true;
+    }
+    if (work->kind == MSK_WORK_MOVE_BACK && work->steps->len == 0) {
+        return true;
+    }
+    g_autofree char *name =
+        msk_quoted(msk_operation_text(op, msk_work_is_for_host(work) ? "host" : "instance", ""));
+
+    if (!msk_order_work(who, work, error)) {
+        return false;
+    }
+    msk_operation_say(op,
+                      "This goes on if the command is interrupted. To cancel it, run: "
+                      "masakari-manage work cancel %s",
+                      name);
+    return hand_over(op, work, MSK_OPERATION_ACCEPTED, error);
+}
+
+static bool
+order(MskOperation *op, const MskOperator *who, const MskWork *wanted, GError **error)
+{
+    g_autoptr(MskWork) work =
+        msk_prepare_work(who, wanted, msk_operation_flag(op, "stop_unmovable"), error);
+
+    return order_prepared(op, who, work, error);
+}
+
+static bool
+order_for_host(MskOperation *op, const MskOperator *who, MskWorkKind kind, const MskHost *host,
+               GError **error)
+{
+    g_autoptr(MskWork) wanted = new_work(op, kind, host);
+
+    return order(op, who, wanted, error);
+}
+
+bool
+msk_operate_host_drain(MskOperation *op, GError **error)
+{
+    MskOperator who;
+    g_autoptr(MskHostRecord) status = msk_operation_host(op, error);
+
+    return status != NULL && msk_operation_open_backend(op, &who, error) &&
+           order_for_host(op, &who, MSK_WORK_DRAIN, status->host, error);
+}
+
+/* A move back can be repeated, or added to a return that has been made without it. */
+static bool
+move_back_later(MskOperation *op, const MskOperator *who, const MskHost *host, GError **error)
+{
+    g_autoptr(MskWork) wanted = new_work(op, MSK_WORK_MOVE_BACK, host);
+    g_autoptr(MskWork) work = msk_prepare_work(who, wanted, false, error);
+
+    if (work == NULL || msk_work_count_steps(work, MSK_STEP_SKIPPED) < work->steps->len) {
+        return order_prepared(op, who, work, error);
+    }
+    msk_operation_say_steps(op, work, NULL);
+    g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                "host %s is already in service, and no instance has to move back; nothing was "
+                "changed",
+                host->name);
+    return false;
+}
+
+bool
+msk_operate_host_return(MskOperation *op, GError **error)
+{
+    MskOperator who;
+    bool moves_back = msk_operation_flag(op, "move_back");
+    g_autoptr(MskHostRecord) status = msk_operation_host(op, error);
+
+    if (status == NULL) {
+        return false;
+    }
+    const MskHost *host = status->host;
+
+    msk_operation_words(op, MSK_WORDS(host->name));
+    if (!msk_operation_open_backend(op, &who, error)) {
+        return false;
+    }
+    bool is_dry_run = msk_operation_end_dry_run(op);
+    bool is_in_use = (moves_back || is_dry_run) && msk_host_is_in_use(&who, status);
+
+    if (is_in_use && moves_back) {
+        return move_back_later(op, &who, host, error);
+    }
+    if (is_in_use) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "host %s is already in service; nothing was changed", host->name);
+        return false;
+    }
+    if (!is_dry_run && !msk_return_host(&who, status, error)) {
+        return false;
+    }
+    msk_operation_say(op, "Host %s %s.", host->name,
+                      is_dry_run ? "would be taken back, if it is alive and has no recovery"
+                                 : "is back in service");
+    return !moves_back || order_for_host(op, &who, MSK_WORK_MOVE_BACK, host, error);
+}
+
+/* The engine's fence devices are often readable only for its own user. It has the last word. */
+bool
+msk_operate_host_power_on(MskOperation *op, GError **error)
+{
+    MskOperator who;
+    g_autoptr(MskHostRecord) status = msk_operation_host(op, error);
+
+    if (status == NULL || !msk_operation_open_backend(op, &who, error)) {
+        return false;
+    }
+    g_autoptr(GError) unreadable = NULL;
+    g_autoptr(MskFencePlan) plan =
+        msk_host_fence_plan(who.context, status->host, false, &unreadable);
+
+    if (plan == NULL && unreadable == NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "the engine has no fence device for host %s; nothing was changed. Switch it on "
+                    "at its BMC, or add a device to [fencing] devices_file",
+                    status->host->name);
+        return false;
+    }
+    return order_for_host(op, &who, MSK_WORK_POWER_ON, status->host, error);
+}
+
+/* ---- instances --------------------------------------------------------------------------- */
+
+/* Returns: (transfer full) (nullable) the placement of the one instance with this name or UUID. */
+static MskPlacement *
+find_instance(MskStore *store, const char *name, GError **error)
+{
+    g_auto(MskKvmHosts) hosts = {0};
+    g_autoptr(MskPlacement) found = NULL;
+    g_autoptr(GString) candidates = g_string_new(NULL);
+    g_autofree char *quoted = msk_quoted(name);
+    unsigned n_found = 0;
+
+    if (msk_store_kvm_hosts(store, &hosts, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < hosts.hosts->len; i++) {
+        const MskKvmHost *host = g_ptr_array_index(hosts.hosts, i);
+        g_auto(MskPlacements) rows = {0};
+
+        if (msk_store_placements_of_host(store, host->uuid, &rows, error) != MSK_STORE_DONE) {
+            return NULL;
+        }
+        for (unsigned k = 0; host->segment_uuid != NULL && k < rows.placements->len; k++) {
+            const MskPlacement *one = g_ptr_array_index(rows.placements, k);
+
+            if (g_str_equal(one->name, name) || g_ascii_strcasecmp(one->uuid, name) == 0) {
+                g_string_append_printf(candidates, "%s%s on %s", n_found++ > 0 ? ", " : "",
+                                       one->uuid, host->name);
+                msk_placement_free(found);
+                found = msk_placement_copy(one);
+            }
+        }
+    }
+    if (n_found == 0) {
+        g_set_error(error, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE,
+                    "no host has an instance %s; 'masakari-status instances' lists them. A running "
+                    "masakari-engine records a new one within seconds",
+                    quoted);
+    } else if (n_found > 1) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "several instances are named %s: %s; give the UUID", quoted, candidates->str);
+    }
+    return n_found == 1 ? g_steal_pointer(&found) : NULL;
+}
+
+/* @openstack: the command that does the same with Nova. */
+static bool
+order_for_instance(MskOperation *op, MskWorkKind kind, MskStepAction action,
+                   const char *openstack, GError **error)
+{
+    MskOperator who;
+    const char *typed = msk_operation_text(op, "instance", "");
+    const char *target_name = msk_operation_text(op, "host", NULL);
+
+    if (!msk_operation_open_backend(op, &who, error)) {
+        return false;
+    }
+    if (!who.context->host_backend->has_placements) {
+        g_autofree char *name = msk_quoted(typed);
+        g_autofree char *host = target_name != NULL ? msk_quoted(target_name) : NULL;
+
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "Nova manages the instances of this site; nothing was changed. Run: openstack "
+                    "%s %s%s%s",
+                    openstack, name, host != NULL ? " --os-compute-api-version 2.30 --host " : "",
+                    host != NULL ? host : "");
+        return false;
+    }
+    g_autoptr(MskPlacement) instance = find_instance(op->store, typed, error);
+    g_autoptr(MskHost) host =
+        instance != NULL ? msk_find_host(op->store, instance->host_uuid, error) : NULL;
+    g_autoptr(MskHost) target = host != NULL && target_name != NULL
+                                    ? msk_find_host(op->store, target_name, error)
+                                    : NULL;
+
+    if (host == NULL || (target_name != NULL && target == NULL)) {
+        return false;
+    }
+    if (target != NULL && g_str_equal(target->uuid, host->uuid)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "the instance is already on host %s; nothing was changed", host->name);
+        return false;
+    }
+    g_autoptr(MskWork) wanted = new_work(op, kind, host);
+
+    msk_work_add_step(wanted, action, instance->uuid, instance->name, host->name)->target =
+        target != NULL ? g_strdup(target->name) : NULL;
+    return order(op, &who, wanted, error);
+}
+
+bool
+msk_operate_instance_move(MskOperation *op, GError **error)
+{
+    return order_for_instance(op, MSK_WORK_MOVE, MSK_STEP_MIGRATE,
+                              "server migrate --live-migration", error);
+}
+
+bool
+msk_operate_instance_start(MskOperation *op, GError **error)
+{
+    return order_for_instance(op, MSK_WORK_START, MSK_STEP_START, "server start", error);
+}
+
+bool
+msk_operate_instance_stop(MskOperation *op, GError **error)
+{
+    return order_for_instance(op, MSK_WORK_STOP,
+                              msk_operation_flag(op, "force") ? MSK_STEP_POWER_OFF
+                                                                : MSK_STEP_SHUT_DOWN,
+                              "server stop", error);
+}
+
+/* ---- work that was ordered --------------------------------------------------------------- */
+
+static bool
+is_named(const MskWork *work, const char *name)
+{
+    if (g_ascii_strcasecmp(work->uuid, name) == 0) {
+        return true;
+    }
+    if (msk_work_is_for_host(work)) {
+        return msk_host_name_equal(work->host, name) ||
+               g_ascii_strcasecmp(work->host_uuid, name) == 0;
+    }
+    const MskWorkStep *step = g_ptr_array_index(work->steps, 0);
+
+    return g_str_equal(step->name, name) || g_ascii_strcasecmp(step->instance_uuid, name) == 0;
+}
+
+/* Returns: (transfer full) (nullable) the open work of that name, or else the last one. */
+static MskWork *
+find_work(MskOperation *op, GError **error)
+{
+    g_autoptr(GPtrArray) all = NULL;
+    const char *typed = msk_operation_text(op, "name", "");
+    g_autofree char *name = msk_quoted(typed);
+    const MskWork *found = NULL;
+
+    if (        msk_store_work_list(op->store, &all, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < all->len; i++) {
+        const MskWork *work = g_ptr_array_index(all, i);
+
+        if (!is_named(work, typed)) {
+            continue;
+        }
+        if (found != NULL && work->state == MSK_WORK_OPEN &&
+            !(msk_work_is_for_host(work) && msk_work_is_for_host(found) &&
+              g_str_equal(work->host_uuid, found->host_uuid))) {
+            g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                        "%s fits the work of several hosts or instances; give the UUID of one",
+                        name);
+            return NULL;
+        }
+        found = found != NULL ? found : work;
+    }
+    if (found == NULL) {
+        g_set_error(error, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE,
+                    "there is no planned work for a host or an instance %s; 'masakari-status work' "
+                    "lists it",
+                    name);
+    }
+    return found != NULL ? msk_work_copy(found) : NULL;
+}
+
+bool
+msk_operate_work_follow(MskOperation *op, GError **error)
+{
+    g_autoptr(MskWork) work = find_work(op, error);
+
+    return work != NULL && hand_over(op, work, MSK_OPERATION_UNCHANGED, error);
+}
+
+bool
+msk_operate_work_cancel(MskOperation *op, GError **error)
+{
+    MskRecoveryContext context;
+    const MskOperator who = msk_operation_operator(op, &context);
+    g_autoptr(MskWork) work = find_work(op, error);
+
+    return work != NULL && msk_cancel_work(&who, work, error) &&
+           hand_over(op, work, MSK_OPERATION_ACCEPTED, error);
+}
