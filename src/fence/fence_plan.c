@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "fence/attribute_rules.h"
 #include "fence/fence_agent.h"
 
 #define MAX_SHOWN 400u
@@ -240,20 +241,18 @@ msk_fence_plan_add(MskFencePlan *self, const MskFenceDevice *device, GError **er
 static bool
 read_member(MskFenceDevice *device, const char *name, const json_t *value, GError **error)
 {
-    g_autofree char *number = NULL;
+    g_autofree char *text =
+        json_is_integer(value) ? g_strdup_printf("%" JSON_INTEGER_FORMAT, json_integer_value(value))
+        : json_is_boolean(value) ? g_strdup(json_is_true(value) ? "1" : "0")
+                                 : g_strdup(json_string_value(value));
+    g_autofree char *canonical = canonical_name(name);
 
-    if (json_is_string(value)) {
-        return msk_fence_device_set(device, name, json_string_value(value), error);
+    if (text == NULL) {
+        return refuse(error,
+                      "the value of an option has to be a string, a whole number, true or false");
     }
-    if (json_is_integer(value)) {
-        number = g_strdup_printf("%" JSON_INTEGER_FORMAT, json_integer_value(value));
-        return msk_fence_device_set(device, name, number, error);
-    }
-    if (json_is_boolean(value)) {
-        return msk_fence_device_set(device, name, json_is_true(value) ? "1" : "0", error);
-    }
-    return refuse(error,
-                  "the value of an option has to be a string, a whole number, true or false");
+    return msk_fence_device_set(device, name, text, error) &&
+           msk_fence_attribute_check(canonical, text, error);
 }
 
 static bool

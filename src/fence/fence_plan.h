@@ -77,7 +77,8 @@ bool msk_fence_plan_add(MskFencePlan *self, const MskFenceDevice *device, GError
 
 /**
  * msk_fence_plan_from_attributes: @text: (nullable) a host's control_attributes. A text without
- * the JSON key "fencing" has other meanings, and no devices.
+ * the JSON key "fencing" has other meanings, and no devices. The values have to pass
+ * attribute_rules.h, which alone makes this function read the file system.
  * @error: %MSK_ERROR_INVALID when "fencing" is there and cannot be used; shows no values.
  *
  * Returns: (transfer full)
