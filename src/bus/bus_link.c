@@ -24,7 +24,13 @@ msk_bus_link_new(const MskBusSettings *settings, const char *purpose)
 {
     MskBusLink *self = g_new0(MskBusLink, 1);
     unsigned n = settings->url->hosts->len;
+    const char *doubt = msk_bus_settings_unverified(settings);
 
+    if (doubt != NULL) {
+        log_warning("The broker for %s is not verified, so an impostor would get its password: "
+                    "%s; " MSK_BUS_VERIFY_REMEDY,
+                    purpose, doubt);
+    }
     self->settings = settings;
     self->purpose = purpose;
     /* So that the services spread over the brokers. */

@@ -12,6 +12,11 @@
     .group = (g), .name = (n), .type = MSK_OPTION_##t, .initial = (i), .help = (why)
 #define FROM(low) .has_bounds = true, .min = (low), .max = INT32_MAX
 
+/* Of Debian and Ubuntu, Enterprise Linux, and SUSE. */
+static const char *const system_bundles[] = {"/etc/ssl/certs/ca-certificates.crt",
+                                             "/etc/pki/tls/certs/ca-bundle.crt",
+                                             "/etc/ssl/ca-bundle.pem", NULL};
+
 static const MskOption options[] = {
     {OPTION(
          "DEFAULT", "transport_url", STRING, "rabbit://",
@@ -35,9 +40,14 @@ static const MskOption options[] = {
     {OPTION(RABBIT, "ssl", BOOL, "false", "Whether to use TLS (1.2 or newer)."),
      .deprecated = STRINGS("oslo_messaging_rabbit.rabbit_use_ssl")},
     {OPTION(RABBIT, "ssl_ca_file", STRING, "",
-            "The file of CA certificates, in PEM format. If it is empty, the broker's certificate "
-            "is not verified."),
+            "The file of CA certificates, in PEM format. Without it or ssl_system_ca, the broker's "
+            "certificate is not verified."),
      .deprecated = STRINGS("oslo_messaging_rabbit.kombu_ssl_ca_certs")},
+    {OPTION(RABBIT, "ssl_system_ca", BOOL, "false",
+            "Whether the system's certificate authorities verify the broker if ssl_ca_file is "
+            "empty. Set ssl_enforce_hostname_verification too, as public authorities sign "
+            "anybody's certificate."),
+     .own = true},
     {OPTION(RABBIT, "ssl_cert_file", STRING, "", "The client certificate, in PEM format."),
      .deprecated = STRINGS("oslo_messaging_rabbit.kombu_ssl_certfile")},
     {OPTION(RABBIT, "ssl_key_file", STRING, "",
@@ -45,7 +55,8 @@ static const MskOption options[] = {
             "from ssl_cert_file."),
      .deprecated = STRINGS("oslo_messaging_rabbit.kombu_ssl_keyfile")},
     {OPTION(RABBIT, "ssl_enforce_hostname_verification", BOOL, "false",
-            "Whether the broker's certificate must match its host name. Needs ssl_ca_file.")},
+            "Whether the broker's certificate must match its host name. Needs ssl_ca_file or "
+            "ssl_system_ca.")},
     {OPTION(RABBIT, "heartbeat_timeout_threshold", INT, "60",
             "How long a broker may be silent before the connection counts as lost; 0 turns "
             "heartbeats off."),
@@ -284,6 +295,19 @@ to_pause_ms(double seconds)
     return seconds > 0.0 ? (int64_t) (MIN(seconds, 3600.0) * 1000) : 0;
 }
 
+/* rabbitmq-c before 0.14 cannot ask OpenSSL for its defaults. A missing file fails the connection
+ * with its name. Returns: (static) */
+static const char *
+find_system_bundle(void)
+{
+    for (size_t i = 0; system_bundles[i] != NULL; i++) {
+        if (g_file_test(system_bundles[i], G_FILE_TEST_EXISTS)) {
+            return system_bundles[i];
+        }
+    }
+    return system_bundles[0];
+}
+
 static void
 read_connection(MskBusSettings *self, Reader *reader)
 {
@@ -301,6 +325,9 @@ read_connection(MskBusSettings *self, Reader *reader)
     self->external_login = g_strcmp0(login, "EXTERNAL") == 0;
     self->ssl = read_bool(reader, "ssl");
     self->tls.ca_file = read_text(reader, "ssl_ca_file");
+    if (read_bool(reader, "ssl_system_ca") && self->tls.ca_file == NULL) {
+        self->tls.ca_file = g_strdup(find_system_bundle());
+    }
     self->tls.cert_file = read_text(reader, "ssl_cert_file");
     self->tls.key_file = read_text(reader, "ssl_key_file");
     if (self->tls.key_file == NULL) {
@@ -373,6 +400,20 @@ msk_bus_settings_new(const MskConfig *config, const char *url, GError **error)
         return NULL;
     }
     return check(self, error) ? g_steal_pointer(&self) : NULL;
+}
+
+const char *
+msk_bus_settings_unverified(const MskBusSettings *self)
+{
+    if (self->local || !self->ssl) {
+        return NULL;
+    }
+    if (self->tls.ca_file == NULL) {
+        return "its certificate is not checked";
+    }
+    return !self->tls.check_host && g_strv_contains(system_bundles, self->tls.ca_file)
+               ? "any certificate from a public authority passes for its own"
+               : NULL;
 }
 
 MskBusSettings *

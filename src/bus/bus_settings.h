@@ -70,6 +70,13 @@ MskBusSettings *msk_bus_settings_ref(MskBusSettings *self);
 void msk_bus_settings_unref(MskBusSettings *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskBusSettings, msk_bus_settings_unref)
 
+/** msk_bus_settings_unverified: Returns: (static) (nullable) why TLS does not prove who the broker
+ *  is. NULL if it does, or if the link does not claim to be TLS. */
+const char *msk_bus_settings_unverified(const MskBusSettings *self);
+#define MSK_BUS_VERIFY_REMEDY                                                                      \
+    "set [oslo_messaging_rabbit] ssl_ca_file to your own authority, or set ssl_system_ca and "     \
+    "ssl_enforce_hostname_verification"
+
 #define MSK_BUS_MAX_ARGUMENTS 6
 
 /* The arguments with which a queue is declared. */

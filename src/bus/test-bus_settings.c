@@ -173,6 +173,35 @@ test_query_without_effect(void)
 }
 
 static void
+test_an_unverified_link_is_told(void)
+{
+    static const struct {
+        const char *query;
+        bool has_ca;
+        bool is_unverified;
+    } rows[] = {
+        {"ssl=0", false, false},
+        {"ssl=1", false, true},
+        {"ssl=1&ssl_enforce_hostname_verification=1", false, true},
+        {"ssl=1&ssl_ca_file=/own.pem", true, false},
+        {"ssl=1&ssl_ca_file=/own.pem&ssl_system_ca=1", true, false},
+        {"ssl=1&ssl_system_ca=1", true, true},
+        {"ssl=1&ssl_ca_file=/etc/ssl/certs/ca-certificates.crt", true, true},
+        {"ssl=1&ssl_system_ca=1&ssl_enforce_hostname_verification=1", true, false},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_autofree char *url =
+            g_strconcat("DEFAULT.transport_url=rabbit://h/?", rows[i].query, NULL);
+        g_autoptr(MskBusSettings) settings = load((const char *const[]){url, NULL}, NULL);
+
+        g_test_message("%s", rows[i].query);
+        g_assert_cmpint(settings->tls.ca_file != NULL, ==, rows[i].has_ca);
+        g_assert_cmpint(msk_bus_settings_unverified(settings) != NULL, ==, rows[i].is_unverified);
+    }
+}
+
+static void
 test_query_overrules(void)
 {
     static const char *const overrides[] = {
@@ -202,5 +231,6 @@ main(int argc, char **argv)
     g_test_add_func("/bus_settings/local", test_local);
     g_test_add_func("/bus_settings/query", test_query_overrules);
     g_test_add_func("/bus_settings/query_without_effect", test_query_without_effect);
+    g_test_add_func("/bus_settings/an_unverified_link_is_told", test_an_unverified_link_is_told);
     return g_test_run();
 }
