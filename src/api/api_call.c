@@ -35,6 +35,12 @@ msk_call_actor(const MskApiCall *self, const char *reason)
     };
 }
 
+const char *
+msk_call_client(const MskApiCall *self)
+{
+    return self->view.address != NULL ? self->view.address : self->http->client;
+}
+
 const MskQuery *
 msk_call_query(MskApiCall *self)
 {

@@ -8,11 +8,13 @@
  * Source: upstream masakari/api/openstack/wsgi.py (Resource, ResponseObject).
  */
 
+#include "api/access_notes.h"
 #include "api/caller.h"
 #include "api/client_view.h"
 #include "api/cors.h"
 #include "api/json_body.h"
 #include "api/query.h"
+#include "api/token_cache.h"
 #include "bus/bus_sender.h"
 #include "bus/event_notifier.h"
 #include "bus/wakeup.h"
@@ -41,6 +43,9 @@ typedef struct {
     void *data;
 } MskApiMount;
 
+/* [DEFAULT] auth_strategy */
+typedef enum { MSK_AUTH_KEYSTONE, MSK_AUTH_TOKEN, MSK_AUTH_NONE } MskAuthStrategy;
+
 /* The settings of /healthcheck. Lists are NULL-terminated. */
 typedef struct {
     bool by_file;                  /* answer 503 while @file_path exists */
@@ -56,7 +61,10 @@ typedef struct {
     MskCheckInDesk *desk;
     MskCompute *compute;
     MskPolicy *policy;
-    MskApiAuth *auth;          /* (nullable) authenticates callers; NULL for noauth2 */
+    MskAuthStrategy strategy;
+    MskApiAuth *auth;      /* (nullable) for MSK_AUTH_KEYSTONE */
+    MskTokenCache *tokens; /* (nullable) for MSK_AUTH_TOKEN */
+    MskAccessNotes *notes;
     const char *wakeup_dir;    /* (nullable) of the engines of this machine */
     MskBusSender *hints;       /* (nullable) wakes engines through the message bus */
     const char *rpc_topic;     /* of hints */
@@ -100,6 +108,9 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskApiCall, msk_call_clear)
  * Returns: a value that borrows from @self and @reason.
  */
 MskActor msk_call_actor(const MskApiCall *self, const char *reason);
+
+/** msk_call_client: Returns: (owned by @self) the client's address, also behind a proxy. */
+const char *msk_call_client(const MskApiCall *self);
 
 /**
  * msk_call_query:

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* /check-ins and /storage-reports, which Python Masakari does not have. check_in.h and
- * storage_report.h in store/records have the bodies. Neither is a notification: each is repeated,
- * replaces the last one, and is accepted during a maintenance too. */
+/* /check-ins, /storage-reports and /host-names, which Python Masakari does not have. check_in.h and
+ * storage_report.h in store/records have the bodies of the first two. Neither is a notification:
+ * each is repeated, replaces the last one, and is accepted during a maintenance too. */
 #include "api/resources.h"
 
 #include "api/check_in_desk.h"
 #include "api/fault.h"
+#include "api/host_scope.h"
+#include "base/text.h"
 #include "store/records/storage_reports.h"
 
 #define LOG_NAME "masakari.api"
@@ -83,6 +85,18 @@ advance_clock(const MskApiCall *call, MskCheckIn *check_in, MskWallTime sent_at)
     }
 }
 
+static void
+note_admin(const MskApiCall *call, const MskCheckIn *check_in)
+{
+    if (call->settings->strategy != MSK_AUTH_NONE && !check_in->is_dry_run &&
+        call->caller.credentials.is_admin == MSK_POLICY_ADMIN_YES) {
+        g_autofree char *name = msk_quoted(msk_caller_name(&call->caller));
+
+        msk_access_notes_add(call->settings->notes, MSK_PROBLEM_ADMIN_MONITOR,
+                             "monitors check in as the administrator %s", name);
+    }
+}
+
 void
 msk_api_check_in_create(MskApiCall *call)
 {
@@ -97,6 +111,10 @@ msk_api_check_in_create(MskApiCall *call)
                   check_in == NULL ? error->message : "'kind' must be the name of a monitor");
         return;
     }
+    if (!msk_call_check_own_name(call, check_in->hostname)) {
+        return;
+    }
+    note_admin(call, check_in);
     const MskWallTime sent_at = check_in->clock;
     MskKnownSenders *known = msk_check_in_desk_known(settings->desk);
     MskStampBatch *stamps = msk_check_in_desk_stamps(settings->desk);
@@ -104,6 +122,9 @@ msk_api_check_in_create(MskApiCall *call)
     advance_clock(call, check_in, sent_at);
     if (msk_known_senders_repeat(known, check_in, stamps, &answer)) {
         reply(call, check_in, &answer);
+        return;
+    }
+    if (!msk_call_confine_check_in(call, check_in)) {
         return;
     }
     MskStoreResult result =
@@ -162,6 +183,28 @@ msk_api_identify_sender(MskApiCall *call, const char *hostname, char **ret_host)
     return true;
 }
 
+/* Host monitors translate the cluster's names with this list. Upstream's list of hosts is not for
+ * them, as control_attributes can hold the passwords of fence devices. */
+void
+msk_api_host_names_list(MskApiCall *call)
+{
+    g_autoptr(GPtrArray) hosts = NULL;
+    g_autoptr(GError) error = NULL;
+
+    if (msk_store_host_names(call->settings->store, &hosts, &error) != MSK_STORE_DONE) {
+        msk_fault_error(call, error);
+        return;
+    }
+    json_t *names = json_array();
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHostName *host = g_ptr_array_index(hosts, i);
+
+        (void) json_array_append_new(names, msk_json_text(host->name)); /* needs only memory */
+    }
+    msk_call_reply_object(call, 200, "host_names", names);
+}
+
 /* ---- the storage reports of 0.4.0 -------------------------------------------------------- */
 
 void
@@ -178,6 +221,9 @@ msk_api_storage_report_create(MskApiCall *call)
     if (report == NULL) {
         msk_fault(call, 400, "Invalid input for field/attribute storage_report: %s.",
                   error->message);
+        return;
+    }
+    if (!msk_call_check_own_host(call, host)) {
         return;
     }
     MskStoreResult result = msk_store_storage_report_repeat(

@@ -5,6 +5,7 @@
 
 #include "api/api_events.h"
 #include "api/fault.h"
+#include "api/host_scope.h"
 #include "api/json_schema.h"
 #include "api/list_page.h"
 #include "api/schemas.h"
@@ -159,8 +160,12 @@ msk_api_notification_create(MskApiCall *call)
 
     g_assert(dated); /* the schema has checked it */
     notification->type = g_strdup(json_string_value(json_object_get(fields, "type")));
+    bool is_of_peer = g_str_equal(notification->type, "COMPUTE_HOST");
+
     if (!check_payload(call, notification->type, json_object_get(fields, "payload")) ||
-        !msk_api_identify_sender(call, hostname, &host)) {
+        (!is_of_peer && !msk_call_check_own_host(call, hostname)) ||
+        !msk_api_identify_sender(call, hostname, &host) ||
+        (is_of_peer && !msk_call_check_peer(call, &host))) {
         return;
     }
     msk_json_write(payload, json_object_get(fields, "payload"));

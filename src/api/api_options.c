@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "api/api_options.h"
 
+#include "api/authenticate.h"
 #include "api/middleware_options.h"
 #include "base/error.h"
 
@@ -22,7 +23,7 @@ const MskOption msk_api_options[] = {
      .type = MSK_OPTION_HOST,
      .initial = "0.0.0.0",
      .help = "The address that the API listens on. With auth_strategy = noauth2, every client that "
-             "reaches it is an administrator, so use 127.0.0.1."},
+             "reaches it is an administrator, so use auth_strategy = token instead."},
     {.group = "DEFAULT",
      .name = "masakari_api_listen_port",
      NUMBER(1, 65535),
@@ -39,9 +40,10 @@ const MskOption msk_api_options[] = {
      .name = "auth_strategy",
      .type = MSK_OPTION_STRING,
      .initial = "keystone",
-     .choices = WORDS("keystone", "noauth2"),
+     .choices = WORDS("keystone", "token", "noauth2"),
      .help = "How callers are authenticated. keystone validates each token, see "
-             "[keystone_authtoken]; noauth2 treats every caller as an administrator."},
+             "[keystone_authtoken]; token takes those of 'masakari-manage token create'; noauth2 "
+             "treats every caller as an administrator."},
     {.group = "DEFAULT",
      .name = "use_ssl",
      .type = MSK_OPTION_BOOL,
@@ -247,6 +249,7 @@ msk_api_read_options(const MskConfig *config, MskHttpServerOptions *ret_server,
         .keep_alive = msk_config_bool(config, "wsgi", "keep_alive"),
     };
     *ret_settings = (MskApiSettings){
+        .strategy = msk_api_auth_strategy(config),
         .link_prefix = msk_config_string(config, "DEFAULT", "osapi_masakari_link_prefix"),
         .max_limit = msk_config_int(config, "DEFAULT", "osapi_max_limit"),
         .duplicate_interval_s =

@@ -370,9 +370,8 @@ log_access(const MskApiCall *call, size_t size)
 {
     const MskHttpRequest *http = call->http;
     g_autofree char *line = g_strdup_printf(
-        "%s \"%s %s %s\" status: %u len: %zu time: %.7f",
-        call->view.address == NULL ? http->client : call->view.address, http->method, http->target,
-        http->version, call->response->status, size,
+        "%s \"%s %s %s\" status: %u len: %zu time: %.7f", msk_call_client(call), http->method,
+        http->target, http->version, call->response->status, size,
         (double) (g_get_monotonic_time() - http->received_mono_us) / G_USEC_PER_SEC);
 
     if (call->is_routine) {
@@ -415,6 +414,7 @@ msk_api_handle(const MskHttpRequest *request, MskHttpResponse *response, void *d
     }
     count(&call);
     log_access(&call, response->body == NULL ? 0 : response->body->len);
+    msk_log_set_identity(NULL);
     msk_log_set_request_id(NULL);
     msk_log_set_global_request_id(NULL);
 }

@@ -4,6 +4,7 @@
 
 #include "api/authtoken_options.h"
 #include "api/fault.h"
+#include "api/own_tokens.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "openstack/token_validator.h"
@@ -168,6 +169,16 @@ msk_api_auth_session(const MskConfig *config, GError **error)
     return make_session(config, &auth, error);
 }
 
+MskAuthStrategy
+msk_api_auth_strategy(const MskConfig *config)
+{
+    const char *name = msk_config_string(config, "DEFAULT", "auth_strategy");
+
+    return strcmp(name, "noauth2") == 0 ? MSK_AUTH_NONE
+           : strcmp(name, "token") == 0 ? MSK_AUTH_TOKEN
+                                        : MSK_AUTH_KEYSTONE;
+}
+
 bool
 msk_api_auth_new(const MskConfig *config, MskApiAuth **ret, GError **error)
 {
@@ -175,7 +186,7 @@ msk_api_auth_new(const MskConfig *config, MskApiAuth **ret, GError **error)
     MskKeystoneSession *session;
     MskApiAuth *self;
 
-    if (strcmp(msk_config_string(config, "DEFAULT", "auth_strategy"), "noauth2") == 0) {
+    if (msk_api_auth_strategy(config) != MSK_AUTH_KEYSTONE) {
         *ret = NULL;
         return true;
     }
@@ -393,17 +404,12 @@ check_tokens(const MskApiCall *call, Tokens *tokens, GError **error)
     return check_user(call, tokens, has_role, error);
 }
 
-bool
-msk_call_authenticate(MskApiCall *call)
+static bool
+authenticate_with_keystone(MskApiCall *call)
 {
     g_auto(Tokens) tokens = {0};
     g_autoptr(GError) error = NULL;
 
-    if (call->settings->auth == NULL) {
-        /* With noauth2 everybody is an administrator. */
-        msk_caller_read(call->http, MSK_POLICY_ADMIN_YES, &call->caller);
-        return true;
-    }
     switch (check_tokens(call, &tokens, &error)) {
     case MSK_TOKEN_GOOD:
         break;
@@ -421,5 +427,23 @@ msk_call_authenticate(MskApiCall *call)
         msk_policy_is_admin(call->settings->policy, &call->caller.credentials)
             ? MSK_POLICY_ADMIN_YES
             : MSK_POLICY_ADMIN_NO;
+    return true;
+}
+
+bool
+msk_call_authenticate(MskApiCall *call)
+{
+    MskAuthStrategy strategy = call->settings->strategy;
+    const MskPolicyCredentials *who = &call->caller.credentials;
+
+    if (strategy == MSK_AUTH_NONE) {
+        msk_caller_read(call->http, MSK_POLICY_ADMIN_YES, &call->caller);
+    } else if (strategy == MSK_AUTH_TOKEN ? !msk_call_authenticate_own(call)
+                                          : !authenticate_with_keystone(call)) {
+        return false;
+    }
+    msk_log_set_identity(&(MskLogIdentity){
+        who->user_id, who->project_id, who->domain_id, who->system_scope, who->user_domain_id,
+        who->project_domain_id, call->caller.user_name, call->caller.project_name});
     return true;
 }

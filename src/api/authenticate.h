@@ -3,7 +3,7 @@
 
 /*
  * authenticate: identifies the caller. With auth_strategy = keystone that is the token's owner,
- * and headers such as X-Roles are ignored.
+ * and headers such as X-Roles are ignored. own_tokens.h has auth_strategy = token.
  *
  * Threads: shared by all workers.
  * Source: keystonemiddleware auth_token (AuthProtocol), upstream masakari/api/auth.py.
@@ -13,9 +13,11 @@
 #include "config/config.h"
 #include "openstack/keystone_session.h"
 
+MskAuthStrategy msk_api_auth_strategy(const MskConfig *config);
+
 /**
  * msk_api_auth_new:
- * @ret: (out) (transfer full) NULL for auth_strategy = noauth2.
+ * @ret: (out) (transfer full) NULL unless auth_strategy is keystone.
  * @error: %MSK_ERROR_INVALID when [keystone_authtoken] lacks something.
  *
  * Does not contact Keystone yet, so that services may start in any order.
@@ -29,7 +31,7 @@ void msk_api_auth_free(MskApiAuth *self);
 MskKeystoneSession *msk_api_auth_session(const MskConfig *config, GError **error);
 
 /**
- * msk_call_authenticate: sets the caller. Blocks when Keystone has to be queried.
+ * msk_call_authenticate: sets the caller, also for the log. Blocks when Keystone has to be queried.
  *
  * Returns: false when the call was answered: 401, or 503 if Keystone is unavailable.
  */

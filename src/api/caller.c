@@ -95,6 +95,25 @@ msk_caller_from_tokens(MskKeystoneToken *token, MskKeystoneToken *service_token,
     }
 }
 
+void
+msk_caller_from_own_token(MskToken *token, MskCaller *ret)
+{
+    static const char *const roles[][3] = {
+        [MSK_ROLE_READER] = {"reader"},
+        [MSK_ROLE_OPERATOR] = {"admin", "reader"},
+        [MSK_ROLE_MONITOR] = {"masakari_monitor"},
+        [MSK_N_ROLES] = {NULL},
+    };
+
+    *ret = (MskCaller){.own_token = token, .user_name = token->name};
+    ret->credentials = (MskPolicyCredentials){
+        .user_id = token->name,
+        .system_scope = token->role != MSK_ROLE_MONITOR ? "all" : NULL,
+        .roles = roles[token->role],
+        .is_admin = token->role == MSK_ROLE_OPERATOR ? MSK_POLICY_ADMIN_YES : MSK_POLICY_ADMIN_NO,
+    };
+}
+
 const char *
 msk_caller_name(const MskCaller *self)
 {
@@ -108,6 +127,7 @@ msk_caller_clear(MskCaller *self)
 {
     g_clear_pointer(&self->token, msk_keystone_token_unref);
     g_clear_pointer(&self->service_token, msk_keystone_token_unref);
+    g_clear_pointer(&self->own_token, msk_token_free);
     g_clear_pointer(&self->roles, g_strfreev);
     g_clear_pointer(&self->service_roles, g_strfreev);
 }

@@ -25,6 +25,7 @@ struct MskCheckInDesk {
     MskStore *store;
     MskStampBatch *stamps;
     MskKnownSenders *known;
+    MskAccessNotes *notes;
     MskWorker *worker;
 
     pthread_mutex_t mutex;
@@ -41,6 +42,7 @@ struct MskCheckInDesk {
     int64_t check_in_mono_us;
     int64_t expiry_mono_us;
     unsigned timer;
+    bool has_new_notes;
     bool is_writing;
     bool is_failing;
 };
@@ -112,14 +114,14 @@ on_job_done(void *data)
 }
 
 static MskCheckIn *
-describe_self(MskCheckInDesk *self, bool is_stopped)
+describe_self(MskCheckInDesk *self, bool has_changed, bool is_stopped)
 {
     MskCheckIn *own =
         msk_check_in_new(MSK_SENDER_API, self->name, self->machine.id, self->machine.boot);
     int64_t end_us =
         self->tls != NULL ? msk_tls_credentials_expiry_us(msk_api_tls_credentials(self->tls)) : 0;
 
-    if (self->counter == 0 || is_stopped || end_us != self->certificate_end_us) {
+    if (self->counter == 0 || has_changed || end_us != self->certificate_end_us) {
         self->counter = MAX(self->counter + 1, msk_now_us());
         self->certificate_end_us = end_us;
     }
@@ -129,6 +131,7 @@ describe_self(MskCheckInDesk *self, bool is_stopped)
 
         msk_check_in_add_certificate(own, name, (MskWallTime){end_us});
     }
+    msk_access_notes_describe(self->notes, own);
     own->machine_name = g_strdup(self->machine.name);
     own->version = g_strdup(MSK_VERSION);
     own->counter = self->counter;
@@ -152,7 +155,10 @@ on_tick(void *data)
 {
     MskCheckInDesk *self = data;
     int64_t now_mono_us = g_get_monotonic_time();
-    bool checks_in = now_mono_us >= self->check_in_mono_us;
+
+    self->has_new_notes |= msk_access_notes_review(self->notes, now_mono_us);
+    bool checks_in =
+        now_mono_us >= self->check_in_mono_us || (self->has_new_notes && !self->is_failing);
     bool removes_expired = checks_in && now_mono_us >= self->expiry_mono_us;
 
     if (self->is_writing || (!checks_in && msk_stamp_batch_is_empty(self->stamps))) {
@@ -165,17 +171,20 @@ on_tick(void *data)
     if (removes_expired) {
         self->expiry_mono_us = now_mono_us + (int64_t) EXPIRY_S * G_USEC_PER_SEC;
     }
-    push_job(self, checks_in ? describe_self(self, false) : NULL, removes_expired, on_job_done);
+    push_job(self, checks_in ? describe_self(self, self->has_new_notes, false) : NULL,
+             removes_expired, on_job_done);
+    self->has_new_notes = self->has_new_notes && !checks_in;
     return G_SOURCE_CONTINUE;
 }
 
 MskCheckInDesk *
-msk_check_in_desk_new(MskStore *store)
+msk_check_in_desk_new(MskStore *store, MskAccessNotes *notes)
 {
     MskCheckInDesk *self = g_new0(MskCheckInDesk, 1);
     pthread_condattr_t attributes;
 
     self->store = store;
+    self->notes = notes;
     self->stamps = msk_stamp_batch_new();
     self->known = msk_known_senders_new();
     self->worker = msk_worker_new("check-ins");
@@ -207,7 +216,7 @@ msk_check_in_desk_free(MskCheckInDesk *self)
     }
     g_clear_handle_id(&self->timer, g_source_remove);
     if (self->name != NULL) {
-        push_job(self, describe_self(self, true), false, NULL);
+        push_job(self, describe_self(self, true, true), false, NULL);
     }
     bool is_idle = msk_worker_wait(self->worker, LAST_WRITE_MS);
 

@@ -10,13 +10,14 @@
  * Threads: new, open and free belong to the main loop; the others are for any thread.
  */
 
+#include "api/access_notes.h"
 #include "api/api_tls.h"
 #include "store/records/known_senders.h"
 
 typedef struct MskCheckInDesk MskCheckInDesk;
 
-/** msk_check_in_desk_new: @store: outlives it. */
-MskCheckInDesk *msk_check_in_desk_new(MskStore *store);
+/** msk_check_in_desk_new: @store, @notes: outlive it. */
+MskCheckInDesk *msk_check_in_desk_new(MskStore *store, MskAccessNotes *notes);
 
 /** msk_check_in_desk_open: the API listens now. @name: its host name and port.
  *  @tls: (nullable) outlives the main loop. */

@@ -7,12 +7,13 @@ api = static_library('api', 'api_call.c', 'api_check_ins.c', 'api_events.c',
   'authorize.c', 'authtoken_options.c', 'caller.c', 'client_view.c', 'cors.c', 'fault.c', 'field.c',
   'inventory.c', 'json_body.c', 'json_schema.c', 'list_page.c', 'microversion.c',
   'middleware_options.c', 'policy_rules.c', 'query.c', 'routes.c', 'schemas.c', 'uuid_like.c',
-  'views.c',
+  'views.c', 'access_notes.c', 'host_scope.c', 'own_tokens.c', 'token_cache.c',
   include_directories: inc,
   dependencies: api_dependencies)
 api_dep = declare_dependency(link_with: api, dependencies: api_dependencies)
 
-foreach name : ['caller', 'client_view', 'field', 'microversion',
+foreach name : ['access_notes', 'host_scope',
+    'caller', 'client_view', 'field', 'microversion',
     'query', 'routes', 'schemas', 'uuid_like']
   test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: api_dep),
     protocol: 'tap', args: ['--tap'], suite: ['unit', 'api'],

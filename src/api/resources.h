@@ -36,6 +36,7 @@ void msk_api_notification_show(MskApiCall *call);
 void msk_api_notification_create(MskApiCall *call);
 
 void msk_api_check_in_create(MskApiCall *call);
+void msk_api_host_names_list(MskApiCall *call);
 void msk_api_storage_report_create(MskApiCall *call);
 
 /**

@@ -80,6 +80,8 @@ static const MskRoute routes[] = {
     /* The rule of notifications, so that the monitors' accounts need no change. */
     {"POST", "check-ins", "create", POLICY("notifications:create"), msk_api_check_in_create,
      &msk_schema_check_in_create, NULL},
+    {"GET", "host-names", "index", POLICY("notifications:create"), msk_api_host_names_list, NULL,
+     NULL},
     {"POST", "storage-reports", "create", POLICY("notifications:create"),
      msk_api_storage_report_create, &msk_schema_storage_report_create, NULL},
 };

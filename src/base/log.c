@@ -27,6 +27,7 @@ static int default_level = MSK_LOG_INFO; /* atomic */
 static GRWLock levels_lock;
 static GArray *logger_levels; /* of LoggerLevel; under levels_lock; NULL when none */
 static GPrivate request_id_of_thread = G_PRIVATE_INIT(g_free);
+static GPrivate identity_of_thread = G_PRIVATE_INIT(g_free);
 static GPrivate global_request_id_of_thread = G_PRIVATE_INIT(g_free);
 
 static void
@@ -177,6 +178,12 @@ msk_log_global_request_id(void)
 }
 
 void
+msk_log_set_identity(const MskLogIdentity *identity)
+{
+    g_private_replace(&identity_of_thread, g_memdup2(identity, sizeof *identity));
+}
+
+void
 msk_log_write(const char *logger, MskLogLevel level, const char *format, ...)
 {
     va_list args;
@@ -186,6 +193,7 @@ msk_log_write(const char *logger, MskLogLevel level, const char *format, ...)
         .time_us = g_get_real_time(),
         .logger = logger,
         .request_id = g_private_get(&request_id_of_thread),
+        .identity = g_private_get(&identity_of_thread),
         .global_request_id = g_private_get(&global_request_id_of_thread),
     };
 

@@ -27,14 +27,27 @@ typedef enum {
     MSK_LOG_CRITICAL,
 } MskLogLevel;
 
+/* Whose request a thread answers. Each member is nullable, and may be any bytes. */
+typedef struct {
+    const char *user;
+    const char *project;
+    const char *domain;
+    const char *system_scope;
+    const char *user_domain;
+    const char *project_domain;
+    const char *user_name;
+    const char *project_name;
+} MskLogIdentity;
+
 /* One message as a sink gets it; all pointers are valid for the call only. */
 typedef struct {
     MskLogLevel level;
-    int64_t time_us;               /* UTC since the epoch */
-    const char *logger;            /* such as "masakari.engine" */
-    const char *request_id;        /* (nullable) "req-…" of the calling thread's context */
-    const char *global_request_id; /* (nullable) the calling service's request ID */
-    const char *message;           /* UTF-8, without the final newline */
+    int64_t time_us;                /* UTC since the epoch */
+    const char *logger;             /* such as "masakari.engine" */
+    const char *request_id;         /* (nullable) "req-…" of the calling thread's context */
+    const char *global_request_id;  /* (nullable) the calling service's request ID */
+    const MskLogIdentity *identity; /* (nullable) */
+    const char *message;            /* UTF-8, without the final newline */
 } MskLogRecord;
 
 typedef void (*MskLogSink)(const MskLogRecord *record, void *data);
@@ -81,6 +94,10 @@ void msk_log_set_global_request_id(const char *request_id);
 
 /** msk_log_global_request_id: Returns: (nullable) (owned by the log) what was set here. */
 const char *msk_log_global_request_id(void);
+
+/** msk_log_set_identity: @identity: (nullable) of the calling thread. Its strings are borrowed
+ *  until the next call. */
+void msk_log_set_identity(const MskLogIdentity *identity);
 
 void msk_log_write(const char *logger, MskLogLevel level, const char *format, ...)
     G_GNUC_PRINTF(3, 4);

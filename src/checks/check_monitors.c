@@ -53,7 +53,8 @@ tell_cut(const MskWatch *watch, GPtrArray *findings)
         }
     }
     msk_found(findings, MSK_AS(MSK_FOUND_NO_CHECK_INS),
-              "read the log of a monitor on one of them; check Keystone, the monitors' password, "
+              "read the log of a monitor on one of them; check Keystone, the monitors' password or "
+              "token, "
               "the API's certificate and its load balancer",
               "the API runs, but the monitors of %u of %u hosts do not reach it, so their "
               "notifications would not arrive either: %s",

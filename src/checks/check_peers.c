@@ -149,6 +149,30 @@ msk_check_database_login(MskCheck *self)
 
 /* ---- broker ------------------------------------------------------------------------------ */
 
+static void
+tell_unverified(MskCheck *self, const MskBusSettings *settings, const char *option)
+{
+    const char *doubt = settings != NULL ? msk_bus_settings_unverified(settings) : NULL;
+
+    if (doubt != NULL) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_BROKER_UNVERIFIED, .object = option),
+                  MSK_BUS_VERIFY_REMEDY,
+                  "the broker of %s is not verified, so an impostor would get its password: %s",
+                  option, doubt);
+    }
+}
+
+static void
+check_events_broker(MskCheck *self)
+{
+    const char *url =
+        msk_config_string(self->run->config, "oslo_messaging_notifications", "transport_url");
+    g_autoptr(MskBusSettings) settings =
+        url != NULL && *url != '\0' ? msk_bus_settings_new(self->run->config, url, NULL) : NULL;
+
+    tell_unverified(self, settings, "[oslo_messaging_notifications] transport_url");
+}
+
 void
 msk_check_broker(MskCheck *self)
 {
@@ -164,6 +188,8 @@ msk_check_broker(MskCheck *self)
                   "correct [DEFAULT] transport_url", "%s", error->message);
         return;
     }
+    tell_unverified(self, settings, "[DEFAULT] transport_url");
+    check_events_broker(self);
     if (settings->local) {
         msk_found_ok(self->findings, "broker", "none is needed with this transport_url");
         return;
@@ -192,36 +218,18 @@ msk_check_broker(MskCheck *self)
 
 /* ---- Keystone ---------------------------------------------------------------------------- */
 
-static bool
-listens_on_loopback(const MskConfig *config)
-{
-    const char *address = msk_config_string(config, "DEFAULT", "masakari_api_listen");
-
-    return g_strcmp0(address, "127.0.0.1") == 0 || g_strcmp0(address, "::1") == 0;
-}
-
-static void
-report_noauth(MskCheck *self)
-{
-    if (self->run->site->may_serve_locally && listens_on_loopback(self->run->config)) {
-        msk_found_ok(self->findings, "Keystone",
-                     "none is needed, as the API listens only on this machine");
-    } else {
-        msk_found(self->findings, MSK_AS(MSK_FOUND_API_UNAUTHENTICATED),
-                  self->run->site->noauth_remedy,
-                  "every client of the API is an administrator, as auth_strategy is noauth2");
-    }
-}
-
 void
 msk_check_keystone(MskCheck *self)
 {
     int64_t until_us = g_get_monotonic_time() + (int64_t) self->run->timeout_s * G_USEC_PER_SEC;
     g_autoptr(GError) error = NULL;
+    MskAuthStrategy strategy = msk_api_auth_strategy(self->run->config);
 
-    if (strcmp(msk_config_string(self->run->config, "DEFAULT", "auth_strategy"), "noauth2") == 0) {
-        report_noauth(self);
-        return;
+    if (strategy == MSK_AUTH_TOKEN) {
+        msk_found_ok(self->findings, "Keystone", "none is needed, as auth_strategy is token");
+    }
+    if (strategy != MSK_AUTH_KEYSTONE) {
+        return; /* msk_check_access() tells of noauth2 */
     }
     g_autoptr(MskKeystoneSession) session = msk_api_auth_session(self->run->config, &error);
     g_autoptr(MskKeystoneToken) token =

@@ -120,6 +120,8 @@ static const MskCheckType types[MSK_N_CHECKS] = {
                          NEEDS(DATABASE) | NEEDS(NOVA) | NEEDS(API), .period = EACH_40_S},
     [MSK_CHECK_API] = {"api", "API", msk_check_api, BOTH, .needs = NEEDS(DATABASE),
                        .period = EACH_ROUND},
+    [MSK_CHECK_ACCESS] = {"access", "access", msk_check_access, BOTH, .needs = NEEDS(API),
+                          .period = EACH_ROUND},
     [MSK_CHECK_MONITORS] = {"monitors", "monitors", msk_check_monitors, BOTH, .needs = NEEDS(API),
                             .period = EACH_ROUND},
     [MSK_CHECK_FENCING] = {"fencing", "fencing", msk_check_fencing, BOTH,

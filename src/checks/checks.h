@@ -54,6 +54,7 @@ typedef enum {
     MSK_CHECK_SEGMENTS,
     MSK_CHECK_NAMES,
     MSK_CHECK_API,
+    MSK_CHECK_ACCESS,
     MSK_CHECK_MONITORS,
     MSK_CHECK_FENCING,
     MSK_CHECK_WATCHERS,
@@ -100,7 +101,6 @@ struct MskFacts {
 typedef struct {
     bool has_inventory;     /* the engine reads the hosts, their instances and their room itself */
     bool may_rebuild_disks; /* an evacuation replaces a disk that the hosts do not share */
-    bool may_serve_locally; /* each host can have an API of its own, which needs no Keystone */
     const char *noauth_remedy;
     const char *segment_remedy; /* enables one */
     bool expects_pacemaker;     /* on the engine's machine */
@@ -245,6 +245,7 @@ char *msk_clock_offset_text(int64_t ahead_us);
 /* These only judge the facts, and query nothing. */
 void msk_check_segments(MskCheck *self);
 void msk_check_names(MskCheck *self);
+void msk_check_access(MskCheck *self);
 void msk_check_monitors(MskCheck *self);
 void msk_check_watchers(MskCheck *self);
 void msk_check_forecast(MskCheck *self);

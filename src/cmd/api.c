@@ -55,6 +55,8 @@ api_free(Api *self)
     msk_api_tls_free(self->tls);
     msk_http_server_free(self->metrics);
     msk_compute_free(self->compute);
+    msk_token_cache_free(self->settings.tokens);
+    msk_access_notes_free(self->settings.notes);
     msk_api_auth_free(self->settings.auth);
     msk_policy_free(self->policy);
     msk_store_free(is_store_idle ? self->store : NULL);
@@ -116,6 +118,22 @@ open_tls(Api *self, MskHttpServerOptions *options, GError **error)
     return true;
 }
 
+static void
+note_open_socket(const Api *self)
+{
+    bool is_loopback = false;
+    g_autofree char *address = msk_http_server_address(self->server, &is_loopback);
+
+    msk_access_notes_add(self->settings.notes,
+                         is_loopback ? MSK_PROBLEM_OPEN_LOCALLY : MSK_PROBLEM_OPEN,
+                         "listens on %s with auth_strategy = noauth2", address);
+    if (!is_loopback) {
+        log_warning("everybody who reaches the API on %s is an administrator; set [DEFAULT] "
+                    "auth_strategy to token or keystone",
+                    address);
+    }
+}
+
 /* Starts to listen. Everything that a request needs must exist by now. */
 static bool
 serve(Api *self, MskHttpServerOptions *options, GError **error)
@@ -141,6 +159,9 @@ serve(Api *self, MskHttpServerOptions *options, GError **error)
         g_strdup_printf("%s:%u", msk_config_string(self->config, "DEFAULT", "host"),
                         msk_http_server_port(self->server));
 
+    if (self->settings.strategy == MSK_AUTH_NONE) {
+        note_open_socket(self);
+    }
     msk_check_in_desk_open(self->settings.desk, name, self->tls);
     return true;
 }
@@ -227,7 +248,10 @@ start(MskProgram *program, GError **error)
     }
     self->settings.mounts = msk_rest_mounts(self->rest);
     self->settings.store = self->store;
-    self->settings.desk = msk_check_in_desk_new(self->store);
+    self->settings.tokens =
+        self->settings.strategy == MSK_AUTH_TOKEN ? msk_token_cache_new(self->store) : NULL;
+    self->settings.notes = msk_access_notes_new();
+    self->settings.desk = msk_check_in_desk_new(self->store, self->settings.notes);
     self->settings.compute = self->compute;
     self->settings.policy = self->policy;
     self->settings.wakeup_dir = self->wakeup_dir;

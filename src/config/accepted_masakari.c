@@ -79,7 +79,7 @@ const MskOption msk_accepted_masakari[] = {
             "%(asctime)s.%(msecs)03d %(process)d ERROR %(name)s %(instance)s", LOGFMT)},
     {OPTION("DEFAULT", "logging_user_identity_format", STRING,
             "%(user)s %(project)s %(domain)s %(system_scope)s %(user_domain)s %(project_domain)s",
-            LOGFMT)},
+            "%(user_identity)s always has this format.")},
     {OPTION("DEFAULT", "max_header_line", INT, "16384", WSGI)},
     {OPTION("DEFAULT", "max_logfile_count", INT, "30", ROTATE)},
     {OPTION("DEFAULT", "max_logfile_size_mb", INT, "200", ROTATE)},

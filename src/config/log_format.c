@@ -2,6 +2,7 @@
 #include "config/log_format.h"
 
 #include "base/error.h"
+#include "base/text.h"
 #include "base/number.h"
 
 #define WIDTH_MAX 200
@@ -9,7 +10,11 @@
 typedef enum {
     FIELD_TEXT, /* literal */
     FIELD_EMPTY,
-    FIELD_DASHES,
+    FIELD_IDENTITY,
+    FIELD_USER,
+    FIELD_USER_NAME,
+    FIELD_PROJECT,
+    FIELD_PROJECT_NAME,
     FIELD_DATE,
     FIELD_MSECS,
     FIELD_PROCESS,
@@ -25,21 +30,36 @@ static const struct {
     const char *name;
     Field field;
 } fields[] = {
-    {"asctime", FIELD_DATE},         {"msecs", FIELD_MSECS},
-    {"process", FIELD_PROCESS},      {"levelname", FIELD_LEVEL},
-    {"name", FIELD_LOGGER},          {"request_id", FIELD_REQUEST_ID},
-    {"message", FIELD_MESSAGE},      {"global_request_id", FIELD_GLOBAL_REQUEST_ID},
-    {"user_identity", FIELD_DASHES}, {"instance", FIELD_EMPTY},
-    {"color", FIELD_EMPTY},          {"resource", FIELD_EMPTY},
-    {"user_name", FIELD_EMPTY},      {"project_name", FIELD_EMPTY},
-    {"error_summary", FIELD_EMPTY},  {"user", FIELD_EMPTY},
-    {"user_id", FIELD_EMPTY},        {"project", FIELD_EMPTY},
-    {"project_id", FIELD_EMPTY},     {"tenant", FIELD_EMPTY},
-    {"domain", FIELD_EMPTY},         {"user_domain", FIELD_EMPTY},
-    {"project_domain", FIELD_EMPTY}, {"thread", FIELD_EMPTY},
-    {"threadName", FIELD_EMPTY},     {"processName", FIELD_EMPTY},
-    {"module", FIELD_EMPTY},         {"funcName", FIELD_EMPTY},
-    {"filename", FIELD_EMPTY},       {"pathname", FIELD_EMPTY},
+    {"asctime", FIELD_DATE},
+    {"msecs", FIELD_MSECS},
+    {"process", FIELD_PROCESS},
+    {"levelname", FIELD_LEVEL},
+    {"name", FIELD_LOGGER},
+    {"request_id", FIELD_REQUEST_ID},
+    {"message", FIELD_MESSAGE},
+    {"global_request_id", FIELD_GLOBAL_REQUEST_ID},
+    {"user_identity", FIELD_IDENTITY},
+    {"instance", FIELD_EMPTY},
+    {"color", FIELD_EMPTY},
+    {"resource", FIELD_EMPTY},
+    {"user_name", FIELD_USER_NAME},
+    {"project_name", FIELD_PROJECT_NAME},
+    {"error_summary", FIELD_EMPTY},
+    {"user", FIELD_USER},
+    {"user_id", FIELD_USER},
+    {"project", FIELD_PROJECT},
+    {"project_id", FIELD_PROJECT},
+    {"tenant", FIELD_PROJECT},
+    {"domain", FIELD_EMPTY},
+    {"user_domain", FIELD_EMPTY},
+    {"project_domain", FIELD_EMPTY},
+    {"thread", FIELD_EMPTY},
+    {"threadName", FIELD_EMPTY},
+    {"processName", FIELD_EMPTY},
+    {"module", FIELD_EMPTY},
+    {"funcName", FIELD_EMPTY},
+    {"filename", FIELD_EMPTY},
+    {"pathname", FIELD_EMPTY},
     {"lineno", FIELD_EMPTY},
 };
 
@@ -208,10 +228,40 @@ msk_log_format_free(MskLogFormat *self)
     }
 }
 
+/* A caller chooses its names, so they must not pass for other fields of the line. */
+static void
+append_word(GString *out, const char *text, const char *if_none)
+{
+    if (text == NULL || *text == '\0') {
+        g_string_append(out, if_none);
+    } else {
+        g_autofree char *valid = g_utf8_make_valid(text, (gssize) MIN(strlen(text), 255));
+        g_autofree char *word = msk_printable(valid);
+
+        g_string_append(out, g_strdelimit(word, " []", '_'));
+    }
+}
+
+/* As the default of oslo.log's logging_user_identity_format. */
+static void
+append_identity(GString *out, const MskLogIdentity *who)
+{
+    const char *const words[] = {who->user,         who->project,     who->domain,
+                                 who->system_scope, who->user_domain, who->project_domain};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(words); i++) {
+        g_string_append(out, i > 0 ? " " : "");
+        append_word(out, words[i], "-");
+    }
+}
+
 static void
 append_field(GString *out, MskLogFormat *self, const Part *part, const MskLogRecord *record,
              const char *message)
 {
+    static const MskLogIdentity nobody = {0};
+    const MskLogIdentity *who = record->identity != NULL ? record->identity : &nobody;
+
     switch (part->field) {
     case FIELD_DATE:
         (void) append_date(out, self, record->time_us); /* the format was validated */
@@ -238,8 +288,20 @@ append_field(GString *out, MskLogFormat *self, const Part *part, const MskLogRec
         g_string_append(out,
                         record->global_request_id != NULL ? record->global_request_id : "None");
         break;
-    case FIELD_DASHES:
-        g_string_append(out, "- - - - - -");
+    case FIELD_IDENTITY:
+        append_identity(out, who);
+        break;
+    case FIELD_USER:
+        append_word(out, who->user, "");
+        break;
+    case FIELD_USER_NAME:
+        append_word(out, who->user_name, "");
+        break;
+    case FIELD_PROJECT:
+        append_word(out, who->project, "");
+        break;
+    case FIELD_PROJECT_NAME:
+        append_word(out, who->project_name, "");
         break;
     case FIELD_TEXT:
         g_string_append(out, part->text);

@@ -18,6 +18,12 @@ bool msk_manage_db_purge(MskCommandCall *call, GError **error);
 /* manage_operation.c: the commands of src/operate. */
 bool msk_manage_operate(MskCommandCall *call, GError **error);
 
+/* manage_token.c */
+bool msk_manage_token_create(MskCommandCall *call, GError **error);
+bool msk_manage_token_list(MskCommandCall *call, GError **error);
+bool msk_manage_token_revoke(MskCommandCall *call, GError **error);
+bool msk_manage_token_check(MskCommandCall *call, GError **error);
+
 /* manage_policy.c */
 bool msk_manage_policy_sample(MskCommandCall *call, GError **error);
 bool msk_manage_policy_show(MskCommandCall *call, GError **error);

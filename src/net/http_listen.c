@@ -117,3 +117,18 @@ msk_http_listener_port(int fd)
     }
     return ntohs(bound.any.sa_family == AF_INET6 ? bound.v6.sin6_port : bound.v4.sin_port);
 }
+
+char *
+msk_http_listener_address(int fd, bool *ret_is_loopback)
+{
+    struct sockaddr_storage bound = {0};
+    socklen_t size = sizeof bound;
+    char text[NI_MAXHOST] = "";
+    bool is_known = getsockname(fd, (struct sockaddr *) &bound, &size) == 0 &&
+                    getnameinfo((struct sockaddr *) &bound, size, text, sizeof text, NULL, 0,
+                                NI_NUMERICHOST) == 0;
+
+    *ret_is_loopback = g_str_has_prefix(text, "127.") || g_str_has_prefix(text, "::ffff:127.") ||
+                       g_str_equal(text, "::1");
+    return g_strdup(is_known ? text : "an unknown address");
+}

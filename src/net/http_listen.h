@@ -8,6 +8,7 @@
  */
 
 #include <glib.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /**
@@ -31,3 +32,7 @@ int msk_http_adopt_listener(int fd, GError **error);
 
 /** msk_http_listener_port: Returns: the port, 0 when it has none. */
 uint16_t msk_http_listener_port(int fd);
+
+/** msk_http_listener_address: @ret_is_loopback: (out) whether only this machine can connect.
+ *  Returns: (transfer full) the numeric address that @fd is bound to. */
+char *msk_http_listener_address(int fd, bool *ret_is_loopback);

@@ -742,6 +742,12 @@ msk_http_server_set_tls(MskHttpServer *self, MskTlsCredentials *tls)
     msk_tls_credentials_unref(old);
 }
 
+char *
+msk_http_server_address(const MskHttpServer *self, bool *ret_is_loopback)
+{
+    return msk_http_listener_address(self->listen_fd, ret_is_loopback);
+}
+
 uint16_t
 msk_http_server_port(const MskHttpServer *self)
 {

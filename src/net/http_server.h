@@ -143,6 +143,8 @@ void msk_http_server_set_tls(MskHttpServer *self, MskTlsCredentials *tls);
 
 /** msk_http_server_port: Returns: the port that it listens on. */
 uint16_t msk_http_server_port(const MskHttpServer *self);
+/** msk_http_server_address: msk_http_listener_address() of its socket, before it drains. */
+char *msk_http_server_address(const MskHttpServer *self, bool *ret_is_loopback);
 
 typedef void (*MskHttpDrainedFunc)(void *data);
 

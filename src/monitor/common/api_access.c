@@ -2,22 +2,31 @@
 #include "monitor/common/api_access.h"
 
 #include "base/error.h"
+#include "base/file.h"
 #include "base/worker.h"
 #include "net/http_client.h"
+#include "store/records/tokens.h"
 
 #define LOG_NAME "masakari.monitor.access"
 #include "base/log.h"
 
+#include <jansson.h>
 #include <string.h>
+#include <sys/stat.h>
 
 /* keystoneauth's "none" plugin sends this token; noauth2 only requires that there is one. */
 #define TOKEN_OF_NO_AUTH "notused"
 
+#define MAX_TOKEN_FILE_BYTES 4096
+#define SHOWN_BYTES          500
+
 enum { RENEWAL_POLL_S = 10 }; /* shorter than a token's remaining lifetime at renewal */
 
 struct MskApiAccess {
-    char *denial;   /* (nullable) */
-    char *endpoint; /* (nullable) */
+    char *denial;     /* (nullable) */
+    char *endpoint;   /* (nullable) */
+    char *token_file; /* (nullable) */
+    char *token;      /* without Keystone */
     char *version;
     char *interface;
     char *region;                /* (nullable) */
@@ -63,6 +72,95 @@ msk_api_access_endpoint_of(const char *url, const char *version)
         return g_steal_pointer(&base);
     }
     return g_strconcat(base, last, NULL);
+}
+
+char *
+msk_api_message_of(const MskHttpAnswer *answer)
+{
+    json_t *body = json_loadb(answer->body, answer->body_length, 0, NULL);
+    const char *key;
+    json_t *value;
+    char *message = NULL;
+
+    json_object_foreach(body, key, value)
+    {
+        const char *text = json_string_value(json_object_get(value, "message"));
+
+        if (text != NULL && message == NULL) {
+            message = g_utf8_make_valid(text, (ssize_t) MIN(strlen(text), SHOWN_BYTES));
+        }
+    }
+    json_decref(body);
+    if (message == NULL) {
+        message = g_utf8_make_valid(answer->body, (ssize_t) MIN(answer->body_length, SHOWN_BYTES));
+    }
+    return message;
+}
+
+/* ---- token_file ----------------------------------------------------------------------------- */
+
+/* Returns: (transfer full) (nullable) */
+static char *
+read_token_file(const char *path, GError **error)
+{
+    g_autoptr(GError) cause = NULL;
+    size_t length = 0;
+    g_autofree char *content = msk_file_read(path, MAX_TOKEN_FILE_BYTES, &length, &cause);
+    const char *text = content != NULL ? msk_file_text(path, content, &length, &cause) : NULL;
+    g_autofree char *token = text != NULL ? g_strstrip(g_strndup(text, length)) : NULL;
+
+    if (token == NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "[api] token_file: %s", cause->message);
+        return NULL;
+    }
+    if (!msk_token_is_well_formed(token)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "[api] token_file: %s %s; it has to hold only the line that 'masakari-manage "
+                    "token create' prints, which begins with msk_",
+                    path, *token == '\0' ? "is empty" : "does not hold a token");
+        return NULL;
+    }
+    return g_steal_pointer(&token);
+}
+
+char *
+msk_api_access_file_warning(const MskApiAccessOptions *options)
+{
+    const char *path = options->token_file;
+    struct stat status;
+
+    return path != NULL && stat(path, &status) == 0 && (status.st_mode & S_IROTH) != 0
+               ? g_strdup_printf("[api] token_file: every user may read %s, and with it have a "
+                                 "host powered off; run: chmod o= %s",
+                                 path, path)
+               : NULL;
+}
+
+/* Returns: whether there is another token than @refused. */
+static bool
+read_token_again(MskApiAccess *self, const char *refused, unsigned status)
+{
+    g_autoptr(GError) error = NULL;
+    g_autofree char *token = read_token_file(self->token_file, &error);
+
+    if (token != NULL && !g_str_equal(token, self->token)) {
+        log_info("using the new token in %s", self->token_file);
+        g_free(self->token);
+        self->token = g_steal_pointer(&token);
+        self->was_refused = false;
+    }
+    if (!g_str_equal(self->token, refused)) {
+        return true;
+    }
+    /* A 403 is about one request, and the API's message has its remedy. */
+    if (status == 401 && !self->was_refused) {
+        self->was_refused = true;
+        log_error("the API refuses the token from %s%s%s. Notifications are kept; put a valid "
+                  "token into that file, and the monitor sends them without a restart",
+                  self->token_file, error != NULL ? ", and now " : "",
+                  error != NULL ? error->message : "");
+    }
+    return false;
 }
 
 /* ---- getting a token ------------------------------------------------------------------------ */
@@ -186,8 +284,14 @@ msk_api_access_new(const MskApiAccessOptions *options, MskApiAccessChanged chang
                    GError **error)
 {
     MskKeystoneSession *session = NULL;
+    g_autofree char *token = options->token_file != NULL
+                                 ? read_token_file(options->token_file, error)
+                                 : g_strdup(TOKEN_OF_NO_AUTH);
     MskApiAccess *self;
 
+    if (token == NULL) {
+        return NULL;
+    }
     if (options->has_keystone) {
         session = msk_keystone_session_new(&options->auth, &options->cloud, error);
         if (session == NULL) {
@@ -196,6 +300,8 @@ msk_api_access_new(const MskApiAccessOptions *options, MskApiAccessChanged chang
     }
     self = g_new0(MskApiAccess, 1);
     self->session = session;
+    self->token_file = g_strdup(options->token_file);
+    self->token = g_steal_pointer(&token);
     self->version = g_strdup(options->version);
     self->interface = g_strdup(options->interface);
     self->region = g_strdup(options->region);
@@ -230,6 +336,8 @@ msk_api_access_free(MskApiAccess *self)
         msk_keystone_session_free(self->session);
     }
     g_free(self->endpoint);
+    g_free(self->token_file);
+    g_free(self->token);
     g_free(self->version);
     g_free(self->interface);
     g_free(self->region);
@@ -245,7 +353,7 @@ msk_api_access_get(MskApiAccess *self, MskApiTarget *ret)
     bool is_due = false;
 
     if (self->session == NULL) {
-        *ret = (MskApiTarget){g_strdup(self->endpoint), g_strdup(TOKEN_OF_NO_AUTH)};
+        *ret = (MskApiTarget){g_strdup(self->endpoint), g_strdup(self->token)};
         return true;
     }
     token = msk_keystone_session_peek(self->session, &is_due);
@@ -263,12 +371,15 @@ msk_api_access_get(MskApiAccess *self, MskApiTarget *ret)
 }
 
 bool
-msk_api_access_reject(MskApiAccess *self, const char *token)
+msk_api_access_reject(MskApiAccess *self, const char *token, unsigned status)
 {
     g_autoptr(MskKeystoneToken) used = NULL;
     bool again = !self->was_refused;
 
-    if (self->session == NULL) {
+    if (self->token_file != NULL) {
+        return read_token_again(self, token, status);
+    }
+    if (self->session == NULL || status != 401) {
         return false;
     }
     used = msk_keystone_session_peek(self->session, NULL);

@@ -3,13 +3,15 @@
 
 /*
  * api_access: the endpoint and the token with which a monitor reaches the API, according to
- * [api]: either without Keystone (auth_type = none), or with a token from Keystone and the
- * endpoint from its catalog.
+ * [api]: without a token (auth_type = none), with the one in token_file, or with a token from
+ * Keystone and the endpoint from its catalog.
  *
- * The token is requested at the start and renewed before it expires, on a separate thread, so a
- * notification waits for Keystone only after Keystone was unreachable.
+ * token_file is read again whenever the API refuses its token, so a new one needs no restart.
+ * Keystone's token is requested at the start and renewed before it expires, on a separate thread,
+ * so a notification waits for Keystone only after Keystone was unreachable.
  *
- * Threads: belongs to the thread that iterates the default GMainContext; nothing blocks.
+ * Threads: belongs to the thread that iterates the default GMainContext; only reading
+ * token_file blocks.
  * Source: upstream masakarimonitors/conf/api.py and ha/masakari.py, keystoneauth1 loading,
  * os-service-types ("instance-ha", formerly "ha").
  */
@@ -21,6 +23,7 @@ typedef struct {
     MskHttpClientOptions http;  /* for the API */
     MskHttpClientOptions cloud; /* for Keystone */
     const char *endpoint;       /* (nullable) overrides the API's endpoint in the catalog */
+    const char *token_file;     /* (nullable) */
     bool has_keystone;          /* if false, @endpoint is set and the fields below are not */
     const char *interface;
     const char *region;  /* (nullable) any */
@@ -50,6 +53,14 @@ bool msk_api_access_read_options(const MskConfig *config, const char *user_agent
  */
 char *msk_api_access_endpoint_of(const char *url, const char *version);
 
+/** msk_api_message_of: Returns: (transfer full) the message of an error body
+ *  {"...": {"message": s}}, or else the start of the body. */
+char *msk_api_message_of(const MskHttpAnswer *answer);
+
+/** msk_api_access_file_warning: Returns: (transfer full) (nullable) if token_file is not private.
+ */
+char *msk_api_access_file_warning(const MskApiAccessOptions *options);
+
 typedef struct {
     char *endpoint; /* such as "http://127.0.0.1:15868/v1" */
     char *token;    /* a secret */
@@ -71,7 +82,7 @@ typedef struct MskApiAccess MskApiAccess;
  * msk_api_access_new:
  * @options: copied.
  * @changed: called from the main loop only.
- * @error: %MSK_ERROR_INVALID, see msk_keystone_auth_check().
+ * @error: %MSK_ERROR_INVALID, see msk_keystone_auth_check(); or token_file cannot be used.
  *
  * Returns: (transfer full) (nullable)
  */
@@ -91,12 +102,13 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskApiAccess, msk_api_access_free)
 bool msk_api_access_get(MskApiAccess *self, MskApiTarget *ret) G_GNUC_WARN_UNUSED_RESULT;
 
 /**
- * msk_api_access_reject: the API rejected @token (401), so a new one is requested.
+ * msk_api_access_reject: the API rejected @token with @status, 401 or 403, so a new one is
+ * requested or read.
  *
- * Returns: whether to retry at once. False without Keystone, or if the API has accepted no
- * request since it rejected the previous token.
+ * Returns: whether to retry at once. False if there is no other token, or if the API has accepted
+ * no request since it rejected the previous one from Keystone.
  */
-bool msk_api_access_reject(MskApiAccess *self, const char *token);
+bool msk_api_access_reject(MskApiAccess *self, const char *token, unsigned status);
 
 /** msk_api_access_denial: Returns: (nullable) (owned by @self) why Keystone has refused the last
  *  request for a token. The present token may still be valid. */

@@ -25,13 +25,17 @@ static const MskOption options[] = {
      .help = "How to authenticate to the API. password, v3password, v3applicationcredential, token "
              "and v3token use Keystone. none is for an API with auth_strategy = noauth2, and needs "
              "endpoint."},
+    {ROW("token_file", STRING), .own = true,
+     .help = "A file with this host's token, from 'masakari-manage token create', for an API with "
+             "auth_strategy = token. It needs endpoint, and replaces auth_type. The file is read "
+             "again when the API refuses the token."},
     {ROW("auth_section", STRING),
      .help = "The section that holds the options of auth_type. Only api is supported."},
     MSK_KEYSTONE_AUTH_OPTIONS(GROUP),
     MSK_KEYSTONE_CREDENTIAL_OPTIONS(GROUP),
     {ROW("endpoint", URI), .deprecated = WORDS(GROUP ".endpoint_override"),
      .help = "The URL of the API, such as http://127.0.0.1:15868/v1. It overrides the endpoint in "
-             "Keystone's catalog, and is required with auth_type = none."},
+             "Keystone's catalog, and is required with token_file or auth_type = none."},
     {ROW("region", STRING), .initial = "RegionOne",
      .help = "The region of the API's endpoint in the catalog. Empty matches any region."},
     {ROW("api_interface", STRING), .initial = "public",
@@ -66,15 +70,18 @@ text_of(const MskConfig *config, const char *name)
 }
 
 static bool
-check_endpoint(const char *endpoint, bool has_keystone, GError **error)
+check_endpoint(const MskApiAccessOptions *found, GError **error)
 {
+    const char *endpoint = found->endpoint;
+    bool has_keystone = found->has_keystone;
     const char *host = NULL;
 
     if (endpoint == NULL) {
         if (!has_keystone) {
             g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                        "[api] endpoint is not set: auth_type = none needs the URL of the API, "
-                        "such as http://127.0.0.1:15868/v1");
+                        "[api] endpoint is not set: %s needs the URL of the API, "
+                        "such as http://127.0.0.1:15868/v1",
+                        found->token_file != NULL ? "token_file" : "auth_type = none");
         }
         return has_keystone;
     }
@@ -136,10 +143,13 @@ msk_api_access_read_options(const MskConfig *config, const char *user_agent,
                             MskApiAccessOptions *ret, GError **error)
 {
     const char *auth_type = text_of(config, "auth_type");
+    const char *token_file = text_of(config, "token_file");
     const char *version = text_of(config, "api_version");
     MskApiAccessOptions found = {
         .endpoint = text_of(config, "endpoint"),
-        .has_keystone = g_strcmp0(auth_type, "none") != 0 && g_strcmp0(auth_type, "noauth") != 0,
+        .token_file = token_file,
+        .has_keystone = token_file == NULL && g_strcmp0(auth_type, "none") != 0 &&
+                        g_strcmp0(auth_type, "noauth") != 0,
         .interface = text_of(config, "api_interface"),
         .region = text_of(config, "region"),
         .version = version != NULL ? version : "v1",
@@ -155,8 +165,7 @@ msk_api_access_read_options(const MskConfig *config, const char *user_agent,
                  .insecure = msk_config_bool(config, GROUP, "insecure")},
     };
 
-    if (!check_section(config, error) ||
-        !check_endpoint(found.endpoint, found.has_keystone, error) ||
+    if (!check_section(config, error) || !check_endpoint(&found, error) ||
         !check_file(config, "cafile", error) || !check_file(config, "certfile", error) ||
         !check_file(config, "keyfile", error)) {
         return false;

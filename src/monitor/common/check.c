@@ -63,6 +63,40 @@ find_target(const MskApiAccessOptions *options, MskApiTarget *ret, GError **erro
     return true;
 }
 
+static bool
+is_accepted(const char *method, const char *url, const MskHttpAnswer *answer, GError **error)
+{
+    if (answer->status != 200) {
+        g_autofree char *message = msk_api_message_of(answer);
+
+        g_set_error(error, MSK_ERROR,
+                    answer->status == 401 || answer->status == 403 ? MSK_ERROR_DENIED
+                                                                   : MSK_ERROR_UNAVAILABLE,
+                    "the API answered %s %s with %u: %s", method, url, answer->status, message);
+    }
+    return answer->status == 200;
+}
+
+/* An API without check-ins has no rule for monitors either, so they are administrators there. */
+static bool
+check_older_api(MskHttpClient *session, const MskApiTarget *target, GError **error)
+{
+    g_auto(MskHttpAnswer) answer = {0};
+    g_autofree char *token = g_strconcat("X-Auth-Token: ", target->token, NULL);
+    g_autofree char *url = g_strconcat(target->endpoint, "/segments?limit=1", NULL);
+    const char *const headers[] = {token, "Accept: application/json", NULL};
+
+    if (!msk_http_client_send(
+            session, &(MskHttpClientRequest){.method = "GET", .url = url, .headers = headers},
+            &answer, error) ||
+        !is_accepted("GET", url, &answer, error)) {
+        return false;
+    }
+    msk_check_say("The API answers, and accepts the credentials in [api].");
+    msk_check_say("The API takes no check-ins, so the host's name is not verified.");
+    return true;
+}
+
 /* A dry run of a check-in, of which the API stores nothing. */
 static bool
 check_name(const MskMonitorKind *kind, const char *hostname, MskHttpClient *session,
@@ -89,16 +123,12 @@ check_name(const MskMonitorKind *kind, const char *hostname, MskHttpClient *sess
         return false;
     }
     if (answer.status == 404 || answer.status == 405) {
-        msk_check_say("The API takes no check-ins, so the host's name is not verified.");
-        return true;
+        return check_older_api(session, target, error);
     }
-    if (answer.status != 200) {
-        g_set_error(error, MSK_ERROR,
-                    answer.status == 401 || answer.status == 403 ? MSK_ERROR_DENIED
-                                                                 : MSK_ERROR_UNAVAILABLE,
-                    "the API answered POST %s with %u: %.300s", url, answer.status, answer.body);
+    if (!is_accepted("POST", url, &answer, error)) {
         return false;
     }
+    msk_check_say("The API answers, and accepts the credentials in [api].");
     msk_check_in_verdict_read(&answer, check_in->kind, &verdict);
     if (ABS(verdict.clock_offset_s) > MAX_CLOCK_OFFSET_S) {
         msk_check_say("This host's clock differs from the database's by %+" G_GINT64_FORMAT
@@ -120,7 +150,6 @@ check_api(const MskMonitorKind *kind, const MskConfig *config, GError **error)
 {
     MskApiAccessOptions options;
     g_auto(MskApiTarget) target = {0};
-    g_auto(MskHttpAnswer) answer = {0};
 
     if (!msk_api_access_read_options(config, "masakari-monitor-check masakari-c/" MSK_VERSION,
                                      &options, error) ||
@@ -128,24 +157,12 @@ check_api(const MskMonitorKind *kind, const MskConfig *config, GError **error)
         return false;
     }
     g_autoptr(MskHttpClient) session = msk_http_client_new(&options.cloud);
-    g_autofree char *token = g_strconcat("X-Auth-Token: ", target.token, NULL);
-    g_autofree char *url = g_strconcat(target.endpoint, "/segments?limit=1", NULL);
-    const char *const headers[] = {token, "Accept: application/json", NULL};
+    g_autofree char *warning = msk_api_access_file_warning(&options);
 
+    if (warning != NULL) {
+        msk_check_say("%s", warning);
+    }
     msk_check_say("Contacting the API at %s ...", target.endpoint);
-    if (!msk_http_client_send(
-            session, &(MskHttpClientRequest){.method = "GET", .url = url, .headers = headers},
-            &answer, error)) {
-        return false;
-    }
-    if (answer.status != 200) {
-        g_set_error(error, MSK_ERROR,
-                    answer.status == 401 || answer.status == 403 ? MSK_ERROR_DENIED
-                                                                 : MSK_ERROR_UNAVAILABLE,
-                    "the API answered GET %s with %u", url, answer.status);
-        return false;
-    }
-    msk_check_say("The API answers, and accepts the credentials in [api].");
     return check_name(kind, msk_config_string(config, "DEFAULT", "hostname"), session, &target,
                       error);
 }

@@ -212,8 +212,8 @@ take_answer(MskCheckInSender *self, const MskHttpAnswer *answer)
             g_strdup_printf("the API answered %u: %.300s", answer->status, answer->body);
 
         note_failure(self, reason);
-        if (answer->status == 401) {
-            msk_notifier_renew_token(self->notifier);
+        if (answer->status == 401 || answer->status == 403) {
+            msk_notifier_renew_token(self->notifier, answer->status);
         } else if (answer->status == 413 && is_check_in) {
             self->shortened_until_mono_us = after_ms(SHORTENED_MS);
         } else if (answer->status == 400 && !is_check_in) {

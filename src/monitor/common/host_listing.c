@@ -89,6 +89,27 @@ on_page(const MskHttpAnswer *answer, G_GNUC_UNUSED const GError *error, void *da
     }
 }
 
+/* An API without this route gives upstream's lists, but only to administrators. */
+static void
+on_names(const MskHttpAnswer *answer, G_GNUC_UNUSED const GError *error, void *data)
+{
+    MskHostListing *self = data;
+    unsigned status = answer != NULL ? answer->status : 0;
+    json_auto_t *body =
+        status == 200 ? json_loadb(answer->body, answer->body_length, 0, NULL) : NULL;
+    const json_t *names = json_object_get(body, "host_names");
+
+    if ((status == 404 || status == 405) && request_page(self)) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        if (json_is_string(json_array_get(names, i))) {
+            g_ptr_array_add(self->names, g_strdup(json_string_value(json_array_get(names, i))));
+        }
+    }
+    self->done(json_is_array(names) ? g_steal_pointer(&self->names) : NULL, self->data);
+}
+
 MskHostListing *
 msk_host_listing_start(MskMonitor *monitor, MskHostListed done, void *data)
 {
@@ -99,7 +120,7 @@ msk_host_listing_start(MskMonitor *monitor, MskHostListed done, void *data)
     self->data = data;
     self->segments = g_ptr_array_new_with_free_func(g_free);
     self->names = g_ptr_array_new_with_free_func(g_free);
-    if (!request_page(self)) {
+    if (!msk_monitor_get(monitor, "/host-names", on_names, self)) {
         g_clear_pointer(&self, msk_host_listing_free);
     }
     return self;

@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * host_listing: reads the names of the hosts of all failover segments from the API: every page of
- * every list, one request at a time, so that a monitor needs one connection for it.
+ * host_listing: reads the names of the hosts of all failover segments from the API. From an older
+ * API that is every page of every list, one request at a time, so that one connection is enough.
  *
  * Threads: belongs to the thread that iterates the default GMainContext.
  */

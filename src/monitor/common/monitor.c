@@ -427,12 +427,6 @@ msk_monitor_get(MskMonitor *self, const char *path, MskHttpDone done, void *data
 }
 
 void
-msk_monitor_renew_token(MskMonitor *self)
-{
-    msk_notifier_renew_token(self->notifier);
-}
-
-void
 msk_monitor_release(MskMonitor *self)
 {
     msk_notifier_release(self->notifier);

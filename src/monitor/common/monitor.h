@@ -157,9 +157,6 @@ bool msk_monitor_outdate(MskMonitor *self, const char *subject,
  */
 bool msk_monitor_get(MskMonitor *self, const char *path, MskHttpDone done, void *data);
 
-/** msk_monitor_renew_token: the API has answered such a request with 401. */
-void msk_monitor_renew_token(MskMonitor *self);
-
 /** msk_monitor_review: checks in soon if the kind's describe says something new. */
 void msk_monitor_review(MskMonitor *self);
 

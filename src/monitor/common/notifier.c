@@ -15,11 +15,13 @@ enum {
     CONFLICT_LAST_MS = 30000,
     RETRY_AFTER_LAST_S = 60,
     RECHECK_MS = 500,
-    SHOWN_BYTES = 500,
 };
 
 /* Only the message tells the two kinds of 409 apart. Python Masakari has the same words. */
 #define ON_MAINTENANCE "under maintenance"
+
+/* The same for a 403 to the token of a host. */
+#define OUT_OF_SCOPE "is not in its segment"
 
 typedef enum { ACCEPTED, KNOWN, REFUSED, OUT_OF_DATE, DEFERRED } Outcome;
 
@@ -119,30 +121,6 @@ wake_at(MskNotifier *self, int64_t mono_us)
         (void) g_source_remove(self->timer); /* on_timer clears it when it has run */
     }
     self->timer = g_timeout_add((unsigned) (MAX(wait_us, 0) / 1000 + 1), on_timer, self);
-}
-
-/* The message of an error body {"...": {"message": s}}, or else the start of the body. */
-static char *
-message_of(const MskHttpAnswer *answer)
-{
-    json_t *body = json_loadb(answer->body, answer->body_length, 0, NULL);
-    const char *key;
-    json_t *value;
-    char *message = NULL;
-
-    json_object_foreach(body, key, value)
-    {
-        const char *text = json_string_value(json_object_get(value, "message"));
-
-        if (text != NULL && message == NULL) {
-            message = g_utf8_make_valid(text, (ssize_t) MIN(strlen(text), SHOWN_BYTES));
-        }
-    }
-    json_decref(body);
-    if (message == NULL) {
-        message = g_utf8_make_valid(answer->body, (ssize_t) MIN(answer->body_length, SHOWN_BYTES));
-    }
-    return message;
 }
 
 /* ---- handling responses --------------------------------------------------------------------- */
@@ -300,10 +278,18 @@ take_maintenance(MskNotifier *self, MskSpoolEntry *entry)
 }
 
 static void
-take_duplicate(MskNotifier *self, MskSpoolEntry *entry, const char *message)
+put_off(MskSpoolEntry *entry)
 {
     unsigned doublings = MIN(entry->n_conflicts, 16);
     int64_t pause_ms = MIN((int64_t) CONFLICT_FIRST_MS << doublings, CONFLICT_LAST_MS);
+
+    entry->n_conflicts++;
+    entry->next_mono_us = g_get_monotonic_time() + pause_ms * 1000;
+}
+
+static void
+take_duplicate(MskNotifier *self, MskSpoolEntry *entry, const char *message)
+{
     bool is_crash = entry->report->says_down && g_str_equal(entry->report->type, "VM");
 
     note_passed(self, entry);
@@ -318,9 +304,22 @@ take_duplicate(MskNotifier *self, MskSpoolEntry *entry, const char *message)
                  "lasts: %s",
                  entry->report->payload, entry->report->subject, message);
     }
-    entry->n_conflicts++;
     entry->is_duplicate = true;
-    entry->next_mono_us = g_get_monotonic_time() + pause_ms * 1000;
+    put_off(entry);
+}
+
+/* A cluster can span segments. This is no outage, which would slow the reports of other hosts. */
+static void
+take_out_of_scope(MskNotifier *self, MskSpoolEntry *entry, const char *message)
+{
+    if (entry->n_conflicts == 0) {
+        log_error("notification %s for %s was refused (403), and is sent again while the failure "
+                  "lasts: %s",
+                  entry->report->payload, entry->report->subject, message);
+    }
+    note_answer(self);
+    self->refusal = g_strdup("its token is not for the segment of a host that has failed");
+    put_off(entry);
 }
 
 static void
@@ -364,7 +363,7 @@ take_accepted(MskNotifier *self, MskSpoolEntry *entry, const MskHttpAnswer *answ
 static void
 take_answer(MskNotifier *self, MskSpoolEntry *entry, const MskHttpAnswer *answer, const char *token)
 {
-    g_autofree char *message = message_of(answer);
+    g_autofree char *message = msk_api_message_of(answer);
     g_autofree char *reason = NULL;
 
     switch (answer->status) {
@@ -387,7 +386,12 @@ take_answer(MskNotifier *self, MskSpoolEntry *entry, const MskHttpAnswer *answer
         }
         return;
     default:
-        if (answer->status == 401 && msk_api_access_reject(self->access, token)) {
+        if ((answer->status == 401 || answer->status == 403) &&
+            msk_api_access_reject(self->access, token, answer->status)) {
+            return;
+        }
+        if (answer->status == 403 && strstr(message, OUT_OF_SCOPE) != NULL) {
+            take_out_of_scope(self, entry, message);
             return;
         }
         reason = g_strdup_printf("POST %s/notifications was answered with %u: %s", self->endpoint,
@@ -665,6 +669,11 @@ msk_notifier_new(const MskNotifierOptions *options, const MskApiAccessOptions *a
         g_free(self);
         return NULL;
     }
+    g_autofree char *warning = msk_api_access_file_warning(access);
+
+    if (warning != NULL) {
+        log_warning("%s", warning);
+    }
     self->hostname = options->hostname;
     self->previous_hostname = options->previous_hostname;
     self->sender_header = g_strconcat(MSK_SENDER_HEADER ": ", options->sender, NULL);
@@ -750,12 +759,13 @@ msk_notifier_describe(const MskNotifier *self, MskCheckIn *check_in)
 }
 
 void
-msk_notifier_renew_token(MskNotifier *self)
+msk_notifier_renew_token(MskNotifier *self, unsigned status)
 {
     g_auto(MskApiTarget) target = {0};
 
     if (find_target(self, &target)) {
-        (void) msk_api_access_reject(self->access, target.token); /* the caller tries again later */
+        (void) msk_api_access_reject(self->access, target.token,
+                                     status); /* the caller tries again later */
     }
 }
 

@@ -103,8 +103,8 @@ bool msk_notifier_outdate(MskNotifier *self, const char *subject,
 MskHttpCall *msk_notifier_request(MskNotifier *self, const char *path, const char *body,
                                   MskHttpDone on_answer, void *data);
 
-/** msk_notifier_renew_token: the API has answered such a request with 401. */
-void msk_notifier_renew_token(MskNotifier *self);
+/** msk_notifier_renew_token: the API has answered such a request with 401 or 403. */
+void msk_notifier_renew_token(MskNotifier *self, unsigned status);
 
 /** msk_notifier_describe: adds what keeps notifications from being accepted, or soon will. */
 void msk_notifier_describe(const MskNotifier *self, MskCheckIn *check_in);

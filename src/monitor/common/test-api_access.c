@@ -167,18 +167,18 @@ test_a_refused_token_is_exchanged(Fixture *self, const void *unused)
     (void) unused;
     start(self, &options);
     wait_change(self, 1);
-    g_assert_true(msk_api_access_reject(self->access, "token-1"));
-    g_assert_true(msk_api_access_reject(self->access, "token-1")); /* of a call side by side */
+    g_assert_true(msk_api_access_reject(self->access, "token-1", 401));
+    g_assert_true(msk_api_access_reject(self->access, "token-1", 401)); /* of a call side by side */
     g_assert_false(msk_api_access_get(self->access, &target));
     wait_change(self, 2);
     assert_way(self, "http://api:15868/v1", "token-2");
     /* The next one is refused as well: not at once again, but with another token later. */
-    g_assert_false(msk_api_access_reject(self->access, "token-2"));
+    g_assert_false(msk_api_access_reject(self->access, "token-2", 401));
     g_assert_false(msk_api_access_get(self->access, &target));
     wait_change(self, 3);
     assert_way(self, "http://api:15868/v1", "token-3");
     msk_api_access_accepted(self->access);
-    g_assert_true(msk_api_access_reject(self->access, "token-3"));
+    g_assert_true(msk_api_access_reject(self->access, "token-3", 401));
 }
 
 static void
@@ -217,7 +217,7 @@ test_without_keystone(Fixture *self, const void *unused)
     (void) unused;
     start(self, &options);
     assert_way(self, "http://api/v1", "notused");
-    g_assert_false(msk_api_access_reject(self->access, "notused"));
+    g_assert_false(msk_api_access_reject(self->access, "notused", 401));
 }
 
 static void

@@ -29,6 +29,10 @@ static const char *const problem_names[MSK_N_PROBLEM_KINDS] = {
     [MSK_PROBLEM_BLIND] = "blind",
     [MSK_PROBLEM_REFUSED] = "refused",
     [MSK_PROBLEM_DISK_FULL] = "disk_full",
+    [MSK_PROBLEM_OPEN] = "open",
+    [MSK_PROBLEM_OPEN_LOCALLY] = "open_locally",
+    [MSK_PROBLEM_TOKEN_REFUSED] = "token_refused",
+    [MSK_PROBLEM_ADMIN_MONITOR] = "admin_monitor",
 };
 
 static const char *const cluster_names[MSK_N_CLUSTER_WORDS] = {

@@ -51,7 +51,12 @@ typedef enum {
     MSK_PROBLEM_BLIND,     /* it cannot see what it watches, so it would report no failure */
     MSK_PROBLEM_REFUSED,   /* the API does not accept its notifications */
     MSK_PROBLEM_DISK_FULL, /* it cannot write to its state directory */
-    MSK_N_PROBLEM_KINDS,   /* keep last */
+    /* Of an API; see api/access_notes.h. */
+    MSK_PROBLEM_OPEN,
+    MSK_PROBLEM_OPEN_LOCALLY,
+    MSK_PROBLEM_TOKEN_REFUSED,
+    MSK_PROBLEM_ADMIN_MONITOR,
+    MSK_N_PROBLEM_KINDS, /* keep last */
 } MskProblemKind;
 
 typedef struct {

@@ -85,3 +85,44 @@ msk_store_host_list(MskStore *self, const MskHostFilter *filter, const MskPage *
 
     return msk_rows_list(self, &msk_hosts_table, filter != NULL ? filter : &any, page, ret, error);
 }
+
+static void *
+read_name(MskDbStatement *row)
+{
+    MskHostName *self = g_new0(MskHostName, 1);
+
+    self->name = msk_db_dup(row, 0);
+    self->segment_uuid = msk_db_dup(row, 1);
+    return self;
+}
+
+static void
+free_name(void *data)
+{
+    MskHostName *self = data;
+
+    g_free(self->name);
+    g_free(self->segment_uuid);
+    g_free(self);
+}
+
+static MskStoreResult
+names_work(MskDb *db, void *data, GError **error)
+{
+    GPtrArray **found = data;
+
+    g_clear_pointer(found, g_ptr_array_unref);
+    *found = msk_rows_read(
+        db, "SELECT name, failover_segment_id FROM hosts WHERE deleted = 0 ORDER BY id",
+        MSK_DB_NO_ARGS, read_name, free_name, error);
+    return *found != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_host_names(MskStore *self, GPtrArray **ret, GError **error)
+{
+    GPtrArray *found = NULL;
+    MskStoreResult result = msk_store_look(self, names_work, &found, error);
+
+    return msk_rows_hand_over_list(result, ret, found);
+}

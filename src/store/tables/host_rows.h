@@ -25,3 +25,12 @@ MskStoreResult msk_store_host_get_by_name(MskStore *self, const char *name, MskH
 /** msk_store_host_list: (element-type MskHost) with their segments. DONE, NOT_FOUND (marker). */
 MskStoreResult msk_store_host_list(MskStore *self, const MskHostFilter *filter, const MskPage *page,
                                    GPtrArray **ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+typedef struct {
+    char *name;
+    char *segment_uuid;
+} MskHostName;
+
+/** msk_store_host_names: @ret: (element-type MskHostName) of all segments. Returns: DONE. */
+MskStoreResult msk_store_host_names(MskStore *self, GPtrArray **ret,
+                                    GError **error) G_GNUC_WARN_UNUSED_RESULT;

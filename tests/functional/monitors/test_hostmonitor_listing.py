@@ -2,10 +2,14 @@
 """masakari-hostmonitor in a cloud with many segments and long lists of hosts."""
 import pathlib
 
+import pytest
+
 from functional.monitors.test_hostmonitor_drivers import ALIVE, FAILED, agent, see, start
 from kit.host import wait_until
 from kit.product.monitoring import Monitoring
 from kit.product.recovery_site import Reports
+from kit.upgrades import released
+from kit.upgrades.release_cases import since
 
 ESTABLISHED = "01"
 
@@ -16,8 +20,11 @@ def connections_to(port):
     return sum(row[2:4] == [f"0100007F:{port:04X}", ESTABLISHED] for row in rows)
 
 
-def test_all_pages_are_read_and_one_connection_is_kept():
-    """The first hosts of the first segment are on the last page of both lists."""
+@pytest.mark.plain_build
+@since(released.FOURTH)
+def test_all_pages_are_read_and_one_connection_is_kept(release):
+    """The first hosts of the first segment are on the last page of both lists. The API is that of
+    a release without /host-names."""
     dead = [f"dead{number}" for number in range(6)]
     consul = agent(h1=ALIVE, **dict.fromkeys(dead, ALIVE),
                    **{f"living{number}": ALIVE for number in range(8)})
@@ -28,8 +35,8 @@ def test_all_pages_are_read_and_one_connection_is_kept():
             names = [f"{name}.example.org" for name in (*dead, *(f"other{n}" for n in range(15)))]
             services.options["libvirt"]["host_uris"] = ",".join(
                 f"{name}:qemu+unix:///system?socket={it.dir}/{name}" for name in names)
-            services.db_sync()
-            services.api()
+            services.db_sync(build=release)
+            services.api(build=release)
             reports = Reports(services.rest)
             reports.segment_of("auto", *names)
             for number in range(20):

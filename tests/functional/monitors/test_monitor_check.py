@@ -52,7 +52,7 @@ def test_an_api_that_is_away_is_said_and_the_rest_is_shown(it):
     it.options["api"]["endpoint"] = "http://127.0.0.1:1/v1"
     done = check(it)
     assert done.returncode == 75
-    assert "Notifications cannot be delivered now: GET http://127.0.0.1:1/v1/" in done.stdout
+    assert "Notifications cannot be delivered now: POST http://127.0.0.1:1/v1/" in done.stdout
     assert ") runs.\n" in done.stdout
     assert "Failed to connect" in done.stderr
 
