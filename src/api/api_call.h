@@ -94,7 +94,7 @@ struct MskApiCall {
     char *ids[MSK_API_MAX_IDS]; /* of the path, in its order */
     MskQuery *query;            /* (nullable) see msk_call_query() */
     MskJson *body;              /* (nullable) */
-    bool is_routine;            /* a repeated check-in, which is logged at debug level only */
+    bool is_routine; /* a repeated check-in or a poll, which is logged at debug level only */
 };
 
 /** msk_call_clear: frees what the call owns. */

@@ -98,6 +98,12 @@ msk_query_free(MskQuery *self)
     g_free(self);
 }
 
+const GPtrArray *
+msk_query_names(const MskQuery *self)
+{
+    return self->names;
+}
+
 const char *
 msk_query_last(const MskQuery *self, const char *name)
 {

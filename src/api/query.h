@@ -31,6 +31,9 @@ const char *msk_query_last(const MskQuery *self, const char *name);
  *  owned by @self. */
 GPtrArray *msk_query_all(const MskQuery *self, const char *name);
 
+/** msk_query_names: Returns: (owned by @self) (element-type char*) the name of each field. */
+const GPtrArray *msk_query_names(const MskQuery *self);
+
 /**
  * msk_path_decode:
  * @text: a path as it was sent.

@@ -3,6 +3,7 @@
 
 #include "base/task.h"
 #include "checks/settle.h"
+#include "store/records/event_rows.h"
 
 #define LOG_NAME "masakari.checks"
 #include "base/log.h"
@@ -12,6 +13,7 @@
 #define RARE_TIMEOUT_S     600
 #define FIRST_RARE_ROUND   6
 #define HOSTS_PER_PERIOD   500
+#define EARLY_FORECAST 3 /* the period of the forecast while the site changes */
 #define ROUNDS_UNTIL_GONE  6 /* so an engine that restarts keeps its findings */
 #define SHORTEST_RENEW_US  (60 * (int64_t) G_USEC_PER_SEC)
 #define STOP_MS            500
@@ -24,6 +26,8 @@ typedef struct {
     bool is_frequent;
     int64_t round;
     int64_t next_round[MSK_N_CHECKS];
+    int64_t early_round; /* from which the forecast is repeated after a change */
+    int64_t event_id;    /* of the last event that was checked for such a change; -1: none */
     MskSettling *settling[MSK_N_CHECKS];
     GHashTable *absent; /* the machine of an engine to the number of rounds that it has missed */
     bool is_failing;    /* that was logged */
@@ -287,6 +291,39 @@ schedule(Lane *self, MskCheckSet done, unsigned n_hosts)
             self->next_round[id] = self->round + factor * msk_check_type(id)->period;
         }
     }
+    if ((done & MSK_CHECK_BIT(MSK_CHECK_FORECAST)) != 0) {
+        self->early_round = self->round + factor * EARLY_FORECAST;
+    }
+}
+
+static bool
+outdates_forecast(MskEventKind kind)
+{
+    return kind == MSK_EVENT_HOST_IN_SERVICE || kind == MSK_EVENT_HOST_DOWN ||
+           kind == MSK_EVENT_HOST_MAINTENANCE || kind == MSK_EVENT_HOST_ADDED ||
+           kind == MSK_EVENT_HOST_CHANGED || kind == MSK_EVENT_HOST_REMOVED ||
+           kind == MSK_EVENT_SEGMENT_CHANGED || kind == MSK_EVENT_WORK_DONE ||
+           kind == MSK_EVENT_WORK_ABANDONED;
+}
+
+/* The views show the stored forecast, so it follows an evacuation or a drain soon. */
+static void
+advance_forecast(Lane *self, MskStore *store)
+{
+    for (int64_t before = self->event_id - 1; before != self->event_id;) {
+        g_autoptr(GPtrArray) events = NULL;
+
+        before = self->event_id;
+        if (msk_store_events_after(store, &self->event_id, 0, &events, NULL) != MSK_STORE_DONE) {
+            return; /* the round fails in its next step */
+        }
+        for (unsigned i = 0; i < events->len; i++) {
+            if (outdates_forecast(((const MskEvent *) g_ptr_array_index(events, i))->kind)) {
+                self->next_round[MSK_CHECK_FORECAST] =
+                    MIN(self->next_round[MSK_CHECK_FORECAST], self->early_round);
+            }
+        }
+    }
 }
 
 /* The rare checks load Nova, which an evacuation needs more. */
@@ -323,6 +360,10 @@ run_round(Lane *self, MskConfig *config, GError **error)
     const Duty duty = {self->checks->machine,
                        g_strcmp0(msk_checkers_leader(checkers), self->checks->machine) == 0,
                        msk_check_run_applicable(run)};
+
+    if (!self->is_frequent) {
+        advance_forecast(self, store);
+    }
     MskCheckSet due = due_checks(self, &duty);
 
     if (due == 0 || (!self->is_frequent && is_recovering(store))) {
@@ -385,6 +426,7 @@ start_lane(Lane *self, MskBackgroundChecks *checks, bool is_frequent)
 {
     self->checks = checks;
     self->is_frequent = is_frequent;
+    self->event_id = -1;
     self->session = msk_check_session_new();
     self->absent = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     for (size_t i = 0; i < MSK_N_CHECKS; i++) {

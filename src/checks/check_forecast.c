@@ -11,6 +11,7 @@
 #include "checks/checks.h"
 #include "checks/host_advice.h"
 #include "engine/host/liveness.h"
+#include "store/records/stored_forecast.h"
 
 #define MIB_PER_GIB     1024.0
 #define GATEWAY_TIMEOUT 504
@@ -479,6 +480,50 @@ tell_segments(const MskCloud *cloud, const GArray *verdicts, GPtrArray *findings
     }
 }
 
+/* ---- the counts for the views ------------------------------------------------------------ */
+
+static void
+count_verdict(MskHostCounts *counts, const MskVerdict *verdict)
+{
+    unsigned is_restarted = verdict->instance->is_restarted ? 1 : 0;
+
+    counts->n[MSK_COUNT_RUNNING] += verdict->instance->should_run ? 1 : 0;
+    if (verdict->fate == MSK_FATE_RECOVERED) {
+        counts->n[MSK_COUNT_RECOVERED]++;
+        counts->n[MSK_COUNT_RECOVERED_RESTARTED] += is_restarted;
+    } else if (verdict->fate == MSK_FATE_UNCERTAIN) {
+        counts->n[MSK_COUNT_UNCERTAIN]++;
+        counts->n[MSK_COUNT_UNCERTAIN_RESTARTED] += is_restarted;
+    } else if (msk_reason_type(verdict->reason)->cause == MSK_CAUSE_EXCLUSION) {
+        counts->n[MSK_COUNT_EXCLUDED]++;
+    } else {
+        counts->n[MSK_COUNT_STAYS]++;
+    }
+}
+
+/* A host whose instances could not be listed is left out, so that it does not pass for empty. */
+static void
+store_counts(MskCheck *self, const MskCloud *cloud, const GArray *verdicts)
+{
+    g_autoptr(MskStoredForecast) forecast = msk_stored_forecast_new();
+
+    for (unsigned i = 0; i < cloud->hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(cloud->hosts, i);
+
+        if (host->uuid != NULL && host->instances != NULL) {
+            (void) msk_stored_forecast_host(forecast, host->uuid); /* it may have no verdict */
+        }
+    }
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
+        const char *uuid = verdict->source->uuid;
+
+        count_verdict(msk_stored_forecast_host(forecast, uuid != NULL ? uuid : MSK_IN_NO_SEGMENT), verdict);
+    }
+    /* The check of the database reports a failure. */
+    (void) msk_check_read(self, msk_store_forecast_replace(self->run->facts.store, forecast, NULL));
+}
+
 void
 msk_check_forecast(MskCheck *self)
 {
@@ -494,6 +539,9 @@ msk_check_forecast(MskCheck *self)
     g_autoptr(GArray) verdicts = msk_forecast_each_host(&survey->cloud);
     g_autoptr(GPtrArray) others = msk_check_run_results(run, MSK_CHECK_FORECAST);
 
+    if (run->mode == MSK_BY_ENGINE && run->facts.store != NULL) {
+        store_counts(self, &survey->cloud, verdicts);
+    }
     if (run->site->may_rebuild_disks) {
         tell_local_disks(run, verdicts, self->findings);
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "status/status.h"
+#include "status/main/status.h"
 
 int
 main(int argc, char **argv)

@@ -1,5 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
 operate_views = files(
+  'history/history.c',
+  'history/history_entries.c',
+  'history/history_events.c',
+  'history/history_records.c',
+  'history/history_storage.c',
+  'history/history_totals.c',
+  'views/actions.c',
+  'views/down_now.c',
+  'views/events.c',
+  'views/findings.c',
+  'views/forecast.c',
+  'views/history_filter.c',
+  'views/hosts.c',
+  'views/monitors.c',
+  'views/needs.c',
+  'views/notifications.c',
+  'views/outages.c',
+  'views/pauses.c',
+  'views/protection.c',
+  'views/segments.c',
+  'views/summary.c',
+  'views/view.c',
   'views/work.c',
 )
 

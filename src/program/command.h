@@ -12,7 +12,7 @@
 #include "program/program.h"
 
 #define MSK_COMMAND_MAX_ARGUMENTS 2
-#define MSK_COMMAND_MAX_OPTIONS   8
+#define MSK_COMMAND_MAX_OPTIONS   12
 
 typedef struct MskCommand MskCommand;
 

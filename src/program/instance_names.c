@@ -21,6 +21,7 @@ struct MskInstanceNames {
     MskStore *store;
     MskOperatorContext *opened; /* (nullable) */
     GHashTable *names;          /* by uuid */
+    GHashTable *projects; /* the same */
     GHashTable *asked;          /* the names of the hosts that were listed in this round */
     int64_t round_mono_us;
     int64_t waited_us;
@@ -34,6 +35,7 @@ msk_instance_names_new(MskConfig *config, MskStore *store)
     self->config = config;
     self->store = store;
     self->names = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    self->projects = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     self->asked = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     self->round_mono_us = msk_now_us();
     return self;
@@ -45,18 +47,18 @@ msk_instance_names_free(MskInstanceNames *self)
     if (self != NULL) {
         g_clear_pointer(&self->opened, msk_operator_context_free);
         g_hash_table_unref(self->names);
+        g_hash_table_unref(self->projects);
         g_hash_table_unref(self->asked);
         g_free(self);
     }
 }
 
-/* The first name stays, because callers hold it. @uuid, @name: (nullable) */
+/* The first value stays, because callers hold it. @uuid, @value: (nullable) */
 static void
-add(MskInstanceNames *self, const char *uuid, const char *name)
+add(GHashTable *table, const char *uuid, const char *value)
 {
-    if (uuid != NULL && name != NULL && *name != '\0' &&
-        !g_hash_table_contains(self->names, uuid)) {
-        (void) g_hash_table_insert(self->names, g_strdup(uuid), g_strdup(name));
+    if (uuid != NULL && value != NULL && *value != '\0' && !g_hash_table_contains(table, uuid)) {
+        (void) g_hash_table_insert(table, g_strdup(uuid), g_strdup(value));
     }
 }
 
@@ -66,7 +68,8 @@ msk_instance_names_learn(MskInstanceNames *self, const GPtrArray *events)
     for (unsigned i = 0; i < events->len; i++) {
         const MskEvent *event = g_ptr_array_index(events, i);
 
-        add(self, msk_event_get(event, "instance"), msk_event_get(event, "name"));
+        add(self->names, msk_event_get(event, "instance"), msk_event_get(event, "name"));
+        add(self->projects, msk_event_get(event, "instance"), msk_event_get(event, "instance_project"));
     }
 }
 
@@ -76,7 +79,8 @@ msk_instance_names_add(MskInstanceNames *self, const GPtrArray *instances)
     for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
         const MskInstance *instance = g_ptr_array_index(instances, i);
 
-        add(self, instance->uuid, instance->name);
+        add(self->names, instance->uuid, instance->name);
+        add(self->projects, instance->uuid, instance->project);
     }
 }
 
@@ -125,6 +129,12 @@ msk_instance_names_find(MskInstanceNames *self, const char *uuid, const char *ho
         g_clear_pointer(&listed, g_ptr_array_unref);
     }
     return g_hash_table_lookup(self->names, uuid);
+}
+
+const char *
+msk_instance_names_project(const MskInstanceNames *self, const char *uuid)
+{
+    return g_hash_table_lookup(self->projects, uuid);
 }
 
 const char *

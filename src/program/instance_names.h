@@ -40,6 +40,9 @@ GPtrArray *msk_instance_names_list(MskInstanceNames *self, const char *host);
  */
 const char *msk_instance_names_find(MskInstanceNames *self, const char *uuid, const char *host);
 
+/** msk_instance_names_project: queries nothing. Returns: (nullable) (owned by @self) its ID. */
+const char *msk_instance_names_project(const MskInstanceNames *self, const char *uuid);
+
 /** msk_instance_names_nearest: Returns: (nullable) (owned by @self) the known name that is @name,
  * or of which @name may be a typo. */
 const char *msk_instance_names_nearest(const MskInstanceNames *self, const char *name);

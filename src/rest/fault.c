@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "program/find.h"
 
-#define RETRY_AFTER "2" /* seconds */
+#define RETRY_S 2
 
 static const char *
 status_name(unsigned status)
@@ -37,6 +37,25 @@ status_name(unsigned status)
     return "internal";
 }
 
+static void
+answer(MskApiCall *call, unsigned status, unsigned retry_s, const char *message)
+{
+    g_autofree char *retry = g_strdup_printf("%u", retry_s);
+
+    msk_call_reply_object(call, status, "error",
+                          json_pack("{s:i, s:s, s:o}", "code", (int) status, "name",
+                                    status_name(status), "message", msk_json_text(message)));
+    if (status == 429 || status == 503) {
+        msk_http_response_add_header(call->response, "Retry-After", retry);
+    }
+}
+
+void
+msk_rest_fault_retry(MskApiCall *call, unsigned retry_s, const char *message)
+{
+    answer(call, 429, retry_s, message);
+}
+
 void
 msk_rest_fault(MskApiCall *call, unsigned status, const char *format, ...)
 {
@@ -46,12 +65,7 @@ msk_rest_fault(MskApiCall *call, unsigned status, const char *format, ...)
     g_autofree char *message = g_strdup_vprintf(format, arguments);
 
     va_end(arguments);
-    msk_call_reply_object(call, status, "error",
-                          json_pack("{s:i, s:s, s:o}", "code", (int) status, "name",
-                                    status_name(status), "message", msk_json_text(message)));
-    if (status == 429 || status == 503) {
-        msk_http_response_add_header(call->response, "Retry-After", RETRY_AFTER);
-    }
+    answer(call, status, RETRY_S, message);
 }
 
 static unsigned

@@ -4,9 +4,21 @@ rest_sources = files(
   'console.c',
   'console_sign_in.c',
   'fault.c',
+  'openapi.c',
   'rest.c',
+  'snapshot.c',
+  'view_cache.c',
+  'view_route.c',
   'view_routes.c',
 )
 
-rest = static_library('rest', rest_sources, console_files, include_directories: inc, dependencies: operate_dep)
+openapi_parts = files(
+  'openapi/base.json',
+  'openapi/views.json',
+)
+openapi_text = custom_target('openapi', input: openapi_parts, output: 'openapi_text.c',
+  command: [find_program('../../tools/embed-openapi.py'), '@OUTPUT@', '@INPUT@'])
+
+rest = static_library('rest', rest_sources, console_files, openapi_text,
+  include_directories: inc, dependencies: operate_dep)
 rest_dep = declare_dependency(link_with: rest, dependencies: operate_dep)

@@ -10,6 +10,9 @@
 #include <string.h>
 
 #define MAX_MOUNTS 4
+/* Database connections. The views use four at most, so commands always find one. */
+#define IDLE_CONNECTIONS 2u
+#define MORE_CONNECTIONS 6u
 
 static const MskRestRoute *const tables[] = {
     msk_rest_view_routes,
@@ -21,6 +24,7 @@ static const MskRestRoute *const tables[] = {
 struct MskRest {
     MskConfig *config;
     MskStore *store;
+    MskViewCache *views;
     MskApiMount mounts[MAX_MOUNTS];
 };
 
@@ -123,6 +127,8 @@ serve_route(MskApiCall *api, void *data)
                         .route = find_route(api),
                         .config = self->config,
                         .store = self->store,
+                        .views = self->views,
+                        .tables = tables,
                         .status = 200};
     json_t *answer =
         call.route != NULL && admit(api, call.route) ? call.route->handle(&call, &error) : NULL;
@@ -132,6 +138,11 @@ serve_route(MskApiCall *api, void *data)
     } else if (error != NULL) {
         msk_rest_fault_error(api, error);
     }
+    if (api->response->status < 300 && g_str_equal(api->http->method, "GET")) {
+        api->is_routine = true; /* consoles poll */
+    } else if (api->response->status < 300) {
+        msk_view_cache_drop(self->views);
+    }
     msk_http_response_add_header(api->response, "Cache-Control", "no-store");
     msk_http_response_add_header(api->response, "X-Content-Type-Options", "nosniff");
 }
@@ -140,6 +151,9 @@ MskRest *
 msk_rest_new(MskConfig *config, GError **error)
 {
     MskStoreOptions options = msk_store_options(config);
+
+    options.max_connections = IDLE_CONNECTIONS;
+    options.max_overflow = MORE_CONNECTIONS;
     MskStore *store = msk_store_open(&options, error);
 
     if (store == NULL) {
@@ -151,7 +165,8 @@ msk_rest_new(MskConfig *config, GError **error)
         {MSK_CONSOLE_PREFIX, msk_console_serve, NULL},
     };
 
-    self->config = config;
+    self->config = msk_config_ref(config);
+    self->views = msk_view_cache_new();
     self->store = store;
     memcpy(self->mounts, mounts, sizeof mounts);
     return self;
@@ -160,7 +175,8 @@ msk_rest_new(MskConfig *config, GError **error)
 void
 msk_rest_free(MskRest *self)
 {
-    if (self != NULL) {
+    if (self != NULL && msk_view_cache_free(self->views)) {
+        msk_config_unref(self->config);
         msk_store_free(self->store);
         g_free(self);
     }

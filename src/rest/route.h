@@ -11,6 +11,7 @@
 
 #include "api/api_call.h"
 #include "config/config.h"
+#include "rest/view_cache.h"
 
 #define MSK_REST_PREFIX "/ops/v1"
 /* In place of a policy rule: the route needs no token. */
@@ -34,6 +35,8 @@ struct MskRestCall {
     const MskRestRoute *route;
     MskConfig *config;
     MskStore *store;
+    MskViewCache *views;
+    const MskRestRoute *const *tables; /* all routes; NULL-terminated */
     unsigned status; /* of an answer that the handler returns; 200 unless it sets another */
 };
 
@@ -43,6 +46,9 @@ extern const MskRestRoute msk_rest_sign_in_routes[];
 
 /** msk_rest_fault: answers with an error. 429 and 503 get a Retry-After. */
 void msk_rest_fault(MskApiCall *call, unsigned status, const char *format, ...) G_GNUC_PRINTF(3, 4);
+
+/** msk_rest_fault_retry: answers 429. */
+void msk_rest_fault_retry(MskApiCall *call, unsigned retry_s, const char *message);
 
 /** msk_rest_fault_error: the same with the status for the code of @error, and its message. */
 void msk_rest_fault_error(MskApiCall *call, const GError *error);

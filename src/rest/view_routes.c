@@ -4,7 +4,8 @@
 
 #include "api/authorize.h"
 #include "api/policy_rules.h"
-#include "rest/route.h"
+#include "rest/openapi.h"
+#include "rest/view_route.h"
 
 static json_t *
 show_caller(MskRestCall *call, GError **error)
@@ -32,7 +33,40 @@ show_caller(MskRestCall *call, GError **error)
                      msk_json_text(caller->credentials.project_id), "roles", roles, "rules", rules);
 }
 
+#define VIEW(path, rule, ...)                                                                      \
+    {                                                                                              \
+        "GET", path, "masakari_c:" rule ":get", msk_rest_show_view, &(const MskViewRoute)          \
+        {                                                                                          \
+            .view = __VA_ARGS__                                                                    \
+        }                                                                                          \
+    }
+
 const MskRestRoute msk_rest_view_routes[] = {
     {"GET", "caller", "masakari_c:caller:get", show_caller, NULL},
+    {"GET", "openapi.json", "masakari_c:openapi:get", msk_rest_show_openapi, NULL},
+
+    VIEW("summary", "summary", msk_view_summary),
+    VIEW("hosts", "hosts", msk_view_hosts, {"host", "segment", "all", "live"}, .list = "hosts"),
+    VIEW("hosts/{name}", "hosts", msk_view_one_host, {"live"}, .in_path = "host"),
+    VIEW("segments", "segments", msk_view_segments, {"host", "segment"}, .list = "segments"),
+    VIEW("pauses", "pauses", msk_view_pauses, {"segment"}, .list = "pauses"),
+    VIEW("work", "work", msk_view_work_list, {"host", "all"}, .list = "work"),
+    VIEW("work/{id}", "work", msk_view_work, .in_path = "work"),
+
+    VIEW("instances", "instances", msk_view_instances,
+         {"host", "segment", "unprotected", "ignore_lapses"}, .list = "instances", .is_live = true),
+    VIEW("what-if", "what_if", msk_view_what_if, {"host", "ignore_lapses"}, .list = "instances",
+         .is_live = true),
+    VIEW("findings", "findings", msk_view_findings, {"host", "segment"}, .list = "findings"),
+    VIEW("monitors", "monitors", msk_view_monitors, {"host", "segment"}, .list = "monitors"),
+
+    VIEW("outages", "outages", msk_view_outages,
+         {"since", "until", "notification", "host", "instance", "project", "events", "live"},
+         .list = "failures"),
+    VIEW("events", "events", msk_view_events,
+         {"since", "until", "notification", "host", "instance", "kind", "search", "live", "limit",
+          "marker"}),
+    VIEW("notifications", "notifications", msk_view_notifications,
+         {"since", "host", "segment", "instance", "type", "status", "live", "limit", "marker"}),
     {0},
 };

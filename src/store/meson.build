@@ -9,11 +9,11 @@ foreach kind, own_steps : {
   'sqlite': ['0007-guests', '0008-indexes', '0009-states', '0010-converted', '0011-down-instances',
              '0012-records', '0013-placements', '0014-work', '0015-storage', '0016-monitors',
              '0017-findings', '0018-devices', '0019-messages', '0021-tokens',
-             '0023-requests'],
+             '0022-forecast', '0023-requests'],
   'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted',
               '0012-down-instances', '0013-records', '0014-placements', '0015-work',
               '0016-storage', '0017-monitors', '0018-findings', '0019-devices',
-              '0020-messages', '0022-tokens', '0024-requests'],
+              '0020-messages', '0022-tokens', '0023-forecast', '0024-requests'],
 }
   steps = []
   foreach step : common_steps + own_steps
@@ -31,6 +31,7 @@ store = static_library('store',
   'db/general_ci.c', 'db/group_commit.c', 'db/migrate.c', 'db/server_nodes.c', 'db/sqlite.c',
   'db/store.c', 'db/store_options.c', 'records/claim_rows.c', 'records/claim_take.c',
   'records/actor.c', 'records/segment_edit.c', 'records/tokens.c',
+  'records/stored_forecast.c',
   'records/check_in.c', 'records/device_checks.c', 'records/findings.c', 'records/messages.c',
   'records/messages_text.c', 'records/monitor_lists.c', 'records/monitors.c',
   'records/known_senders.c', 'records/sender_rules.c', 'records/stamps.c',

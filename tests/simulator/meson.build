@@ -34,9 +34,13 @@ endforeach
 
 histories = executable('test-histories', 'test-histories.c', 'events.c', 'events_hosts.c',
   'events_instances.c', 'events_monitors.c', 'events_operator.c', 'events_services.c', 'events_work.c',
-  'properties_settled.c', 'simulated_cluster.c', '../../src/status/history.c',
-  '../../src/status/history_events.c', '../../src/status/history_records.c',
-  '../../src/status/history_storage.c', '../../src/checks/host_advice.c',
+  'properties_settled.c', 'simulated_cluster.c',
+  '../../src/operate/history/history.c',
+  '../../src/operate/history/history_entries.c',
+  '../../src/operate/history/history_events.c',
+  '../../src/operate/history/history_records.c',
+  '../../src/operate/history/history_storage.c',
+  '../../src/checks/host_advice.c',
   link_with: simulation, link_args: wrapped, dependencies: engine_dep)
 test('histories', histories, args: ['--histories=120'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)

@@ -7,7 +7,7 @@
 #include "engine/core/engine_metrics.h"
 #include "properties.h"
 #include "simulation.h"
-#include "status/history.h"
+#include "operate/history/history.h"
 #include "store/records/host_states.h"
 
 /*

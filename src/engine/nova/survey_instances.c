@@ -61,6 +61,7 @@ new_instance(const MskInstanceRules *rules, MskNovaRecord *record, unsigned n_fa
     MskInstance instance = {
         .uuid = server->uuid,
         .name = server->name,
+        .project = server->project,
         .size = (uint64_t) server->vcpus * 1024 + server->memory_mib,
         .should_run = (by_move && server->power_state != MSK_POWER_OFF) ||
                       (msk_server_wanted(server, MSK_WANTED_UNKNOWN) == MSK_WANTED_RUNNING &&

@@ -43,6 +43,7 @@ typedef struct {
 typedef struct MskInstance {
     const char *uuid;
     const char *name; /* (nullable) */
+    const char *project; /* (nullable) its ID; only Nova has projects */
     bool is_marked;   /* its metadata ask for its recovery */
     int64_t priority;
     uint64_t size;     /* small instances are moved first */

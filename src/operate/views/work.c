@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operate/views/work.h"
 
-#include "api/json_body.h"
+#include "base/error.h"
+#include "store/records/event_rows.h"
+
+#define MAX_ENDED 10u
 
 json_t *
 msk_view_work_json(const MskWork *work)
@@ -26,4 +29,140 @@ msk_view_work_json(const MskWork *work)
                      msk_work_state_name(work->state), "cancelled_by",
                      msk_json_text(work->cancelled_by), "reason", msk_json_text(work->reason),
                      "steps", steps);
+}
+
+GPtrArray *
+msk_work_view_read(const MskViewQuery *query, GError **error)
+{
+    g_autoptr(MskHost) host = NULL;
+    g_autoptr(MskSegment) segment = NULL;
+    g_autoptr(GPtrArray) all = NULL;
+    unsigned n_ended = 0;
+
+    if (!msk_view_find_place(query, &host, &segment, error) ||
+        msk_store_work_list(query->store, &all, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < all->len;) {
+        const MskWork *work = g_ptr_array_index(all, i);
+
+        if ((host == NULL || g_str_equal(work->host_uuid, host->uuid)) &&
+            (work->state == MSK_WORK_OPEN || query->all || n_ended++ < MAX_ENDED)) {
+            i++;
+        } else {
+            g_ptr_array_remove_index(all, i);
+        }
+    }
+    return g_steal_pointer(&all);
+}
+
+json_t *
+msk_view_work_list(const MskViewQuery *query, GError **error)
+{
+    g_autoptr(GPtrArray) all = msk_work_view_read(query, error);
+
+    if (all == NULL) {
+        return NULL;
+    }
+    json_t *list = json_array();
+
+    for (unsigned i = 0; i < all->len; i++) {
+        msk_json_push(list, msk_view_work_json(g_ptr_array_index(all, i)));
+    }
+    return json_pack("{s:o}", "work", list);
+}
+
+/* ---- one, with its times ----------------------------------------------------------------- */
+
+/* Returns: (transfer full) (nullable) the events of work on its host since it was ordered, in order. */
+static GPtrArray *
+read_events(MskStore *store, const MskWork *work, GError **error)
+{
+    static const MskEventKind kinds[] = {MSK_EVENT_WORK_STEP, MSK_EVENT_WORK_DONE, MSK_EVENT_WORK_ABANDONED};
+    g_autoptr(GPtrArray) all = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free);
+
+    for (size_t i = 0; i < G_N_ELEMENTS(kinds); i++) {
+        const MskEventFilter filter = {.host_uuid = work->host_uuid,
+                                       .kind = msk_event_type(kinds[i])->name,
+                                       .since_us = msk_to_wall(work->ordered_at, work->ahead_us).wall_us,
+                                       .limit = MSK_VIEW_MAX_LIMIT};
+        GPtrArray *found = NULL;
+
+        if (msk_store_events_find(store, &filter, &found, error) != MSK_STORE_DONE) {
+            return NULL;
+        }
+        g_ptr_array_extend_and_steal(all, found);
+    }
+    g_ptr_array_sort(all, msk_event_compare_times);
+    return g_steal_pointer(&all);
+}
+
+/* @steps: of msk_view_work_json(). */
+static void
+note_step_time(json_t *steps, const MskEvent *event)
+{
+    const char *status = msk_event_get(event, "status");
+    bool is_ongoing = g_strcmp0(status, msk_step_state_name(MSK_STEP_ONGOING)) == 0;
+    bool has_ended = !is_ongoing && g_strcmp0(status, msk_step_state_name(MSK_STEP_PENDING)) != 0;
+
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        json_t *step = json_array_get(steps, i);
+
+        if (g_strcmp0(json_string_value(json_object_get(step, "instance")), msk_event_get(event, "instance")) != 0) {
+            continue;
+        }
+        if (is_ongoing && json_is_null(json_object_get(step, "began_at"))) {
+            msk_json_put(step, "began_at", msk_json_time(event->at_us));
+        }
+        msk_json_put(step, "ended_at", msk_json_time(has_ended ? event->at_us : 0));
+    }
+}
+
+/* An event names its work by the title, which no two have that are open at the same time. */
+static void
+add_times(json_t *object, const MskWork *work, const GPtrArray *events)
+{
+    g_autofree char *title = msk_work_title(work);
+    json_t *steps = json_object_get(object, "steps");
+    int64_t end_us = 0;
+
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        msk_json_put(json_array_get(steps, i), "began_at", json_null());
+        msk_json_put(json_array_get(steps, i), "ended_at", json_null());
+    }
+    for (unsigned i = 0; i < events->len && (end_us == 0 || ((const MskEvent *) events->pdata[i])->at_us == end_us); i++) {
+        const MskEvent *event = g_ptr_array_index(events, i);
+
+        if (g_strcmp0(msk_event_get(event, "work"), title) != 0) {
+            continue;
+        }
+        if (event->kind == MSK_EVENT_WORK_STEP) {
+            note_step_time(steps, event);
+        } else {
+            end_us = event->at_us;
+        }
+    }
+    msk_json_put(object, "ended_at", msk_json_time(work->state != MSK_WORK_OPEN ? end_us : 0));
+}
+
+json_t *
+msk_view_work(const MskViewQuery *query, GError **error)
+{
+    g_autoptr(MskWork) work = NULL;
+    MskStoreResult result = g_uuid_string_is_valid(query->work)
+                                ? msk_store_work(query->store, query->work, &work, error)
+                                : MSK_STORE_NOT_FOUND;
+    g_autoptr(GPtrArray) events = result == MSK_STORE_DONE ? read_events(query->store, work, error) : NULL;
+
+    if (result == MSK_STORE_NOT_FOUND) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND,
+                    "there is no planned work with the ID '%s'; the list of all work has the IDs", query->work);
+    }
+    if (events == NULL) {
+        return NULL;
+    }
+    json_t *object = msk_view_work_json(work);
+
+    add_times(object, work, events);
+    return json_pack("{s:o}", "work", object);
 }

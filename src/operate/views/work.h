@@ -3,9 +3,11 @@
 
 /* work: planned work that is open, and what has ended lately. */
 
+#include "operate/views/view.h"
 #include "store/records/work.h"
 
-#include <jansson.h>
+/** msk_work_view_read: Returns: (transfer full) (nullable) (element-type MskWork) */
+GPtrArray *msk_work_view_read(const MskViewQuery *query, GError **error);
 
 /** msk_view_work_json: Returns: (transfer full) */
 json_t *msk_view_work_json(const MskWork *work);

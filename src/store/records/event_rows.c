@@ -145,24 +145,32 @@ add_row(List *list, MskDbStatement *row)
     g_ptr_array_add(list->events, event);
 }
 
+/* The SQL has only the conditions that are given, so that their indexes are used. */
 static MskDbStatement *
 query_filter(MskDb *db, const MskEventFilter *filter, GError **error)
 {
-    MskDbValue notification = msk_rows_key(filter->notification_uuid);
-    MskDbValue host = msk_rows_key(filter->host_uuid);
-    MskDbValue instance = msk_rows_key(filter->instance_uuid);
-    MskDbValue kind = msk_rows_key(filter->kind);
+    const struct {
+        const char *column;
+        const char *value;
+    } keys[] = {{"notification_uuid", filter->notification_uuid},
+                {"host_uuid", filter->host_uuid},
+                {"instance_uuid", filter->instance_uuid},
+                {"kind", filter->kind}};
+    g_autoptr(GString) sql = g_string_new(SELECT "WHERE happened_at >= ? AND happened_at <= ? AND id < ?");
+    MskDbValue values[G_N_ELEMENTS(keys) + 4] = {
+        MSK_DB_I(filter->since_us), MSK_DB_I(filter->until_us != 0 ? filter->until_us : INT64_MAX),
+        MSK_DB_I(filter->before_id != 0 ? filter->before_id : INT64_MAX)};
+    size_t n = 3;
 
-    return msk_db_query(
-        db,
-        SELECT "WHERE (? = '' OR notification_uuid = ?) AND (? = '' OR host_uuid = ?) AND (? = '' "
-               "OR instance_uuid = ?) AND (? = '' OR kind = ?) AND happened_at >= ? AND "
-               "happened_at <= ? ORDER BY id DESC LIMIT ?",
-        MSK_DB_ARGS(notification, notification, host, host, instance, instance, kind, kind,
-                    MSK_DB_I(filter->since_us),
-                    MSK_DB_I(filter->until_us != 0 ? filter->until_us : INT64_MAX),
-                    MSK_DB_I(filter->limit)),
-        error);
+    for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
+        if (keys[i].value != NULL && *keys[i].value != '\0') {
+            g_string_append_printf(sql, " AND %s = ?", keys[i].column);
+            values[n++] = msk_rows_key(keys[i].value);
+        }
+    }
+    g_string_append(sql, " ORDER BY id DESC LIMIT ?");
+    values[n++] = MSK_DB_I(filter->limit);
+    return msk_db_query(db, sql->str, values, n, error);
 }
 
 static MskStoreResult

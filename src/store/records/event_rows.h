@@ -31,6 +31,7 @@ typedef struct {
     const char *kind;
     int64_t since_us;
     int64_t until_us; /* 0: no end */
+    int64_t before_id; /* 0: from the newest */
     int64_t limit;    /* of the newest */
 } MskEventFilter;
 

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "operate/history/history.h"
+
+#include "operate/history/history_private.h"
+#include "store/records/event_rows.h"
+#include "store/records/findings.h"
+#include "store/tables/notification_rows.h"
+
+/* Events are read from this long before the period, for failures that last into it. */
+#define LEAD_US (INT64_C(86400) * G_USEC_PER_SEC)
+
+static void
+free_listing(void *instances)
+{
+    if (instances != NULL) {
+        g_ptr_array_unref(instances);
+    }
+}
+
+static void
+clear_builder(MskHistoryBuilder *self)
+{
+    g_hash_table_unref(self->outages);
+    g_hash_table_unref(self->host_entries);
+    g_hash_table_unref(self->storage_entries);
+    g_hash_table_unref(self->stalls);
+    g_hash_table_unref(self->listings);
+    msk_host_overview_clear(&self->overview);
+}
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHistoryBuilder, clear_builder)
+
+/* ---- the result -------------------------------------------------------------------------- */
+
+static MskEntryResult
+result_of(const MskHistoryEntry *entry)
+{
+    const unsigned *n = entry->n_outages;
+
+    if (entry->is_refuted) {
+        return MSK_ENTRY_NEEDS_OPERATOR;
+    }
+    if (msk_history_is_host_open(entry) || entry->lacks_storage || n[MSK_OUTAGE_IS_DOWN] > 0) {
+        return entry->is_urgent ? MSK_ENTRY_NEEDS_OPERATOR : MSK_ENTRY_OPEN;
+    }
+    if (n[MSK_OUTAGE_IS_LEFT_DOWN] > 0) {
+        return MSK_ENTRY_LEFT_DOWN;
+    }
+    if (n[MSK_OUTAGE_IS_UNKNOWN] > 0 || entry->host_state == MSK_ENTRY_HOST_UNKNOWN) {
+        return MSK_ENTRY_UNKNOWN;
+    }
+    if (n[MSK_OUTAGE_IS_BACK] > 0) {
+        return MSK_ENTRY_RECOVERED;
+    }
+    return entry->host_state == MSK_ENTRY_HOST_ALIVE && entry->outages->len == 0
+               ? MSK_ENTRY_FALSE_ALARM
+               : MSK_ENTRY_NO_OUTAGE;
+}
+
+static int
+compare_times(int64_t left, int64_t right)
+{
+    return (left > right) - (left < right);
+}
+
+static int
+compare_entries(const void *a, const void *b)
+{
+    const MskHistoryEntry *left = *(MskHistoryEntry *const *) a;
+    const MskHistoryEntry *right = *(MskHistoryEntry *const *) b;
+    int order = (int) MIN(left->result, MSK_ENTRY_LEFT_DOWN) -
+                (int) MIN(right->result, MSK_ENTRY_LEFT_DOWN);
+
+    return order != 0 ? order : compare_times(right->start_us, left->start_us);
+}
+
+static void
+remove_repeats(MskHistoryEntry *entry)
+{
+    MskHistoryEntry *first = NULL;
+
+    for (unsigned i = entry->outages->len; i > 0; i--) {
+        const MskOutage *outage = g_ptr_array_index(entry->outages, i - 1);
+
+        if (outage->is_repeat) {
+            first = outage->predecessor->entry;
+            entry->n_outages[outage->state]--;
+            g_ptr_array_remove_index(entry->outages, i - 1);
+        }
+    }
+    if (first != NULL && entry->outages->len == 0) {
+        entry->is_hidden = true;
+        g_ptr_array_extend(first->events, entry->events, NULL, NULL);
+    }
+}
+
+static void
+finish_entries(GPtrArray *entries, int64_t since_us, int64_t until_us)
+{
+    for (unsigned i = 0; i < entries->len; i++) {
+        remove_repeats(g_ptr_array_index(entries, i));
+    }
+    for (unsigned i = entries->len; i > 0; i--) {
+        MskHistoryEntry *entry = g_ptr_array_index(entries, i - 1);
+
+        entry->result = result_of(entry);
+        entry->end_us = entry->result <= MSK_ENTRY_OPEN ? 0 : entry->end_us;
+        g_ptr_array_sort(entry->events, msk_event_compare_times);
+        if (entry->is_hidden || (entry->end_us != 0 && entry->end_us < since_us) ||
+            (until_us != 0 && entry->start_us > until_us)) {
+            g_ptr_array_remove_index_fast(entries, i - 1);
+        }
+    }
+    g_ptr_array_sort(entries, compare_entries);
+}
+
+static bool
+read_events(MskHistory *self, MskStore *store, int64_t since_us, GError **error)
+{
+    unsigned n_old = 0;
+    int64_t before = -1;
+
+    if (self->last_event_id < 0 &&
+        msk_store_events_seek(store, since_us, &self->last_event_id, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    while (before != self->last_event_id) {
+        GPtrArray *more = NULL;
+
+        before = self->last_event_id;
+        if (msk_store_events_after(store, &self->last_event_id, since_us, &more, error) !=
+            MSK_STORE_DONE) {
+            return false;
+        }
+        g_ptr_array_extend_and_steal(self->events, more);
+    }
+    while (n_old < self->events->len &&
+           ((const MskEvent *) self->events->pdata[n_old])->at_us < since_us) {
+        n_old++;
+    }
+    g_ptr_array_remove_range(self->events, 0, n_old);
+    return true;
+}
+
+bool
+msk_history_read_engines(MskHistory *self, MskStore *store, GError **error)
+{
+    g_autoptr(GPtrArray) engines = NULL;
+    GPtrArray *findings = NULL;
+    MskQueueFigure queue[MSK_N_NOTIFICATION_STATUSES];
+
+    if (msk_store_engine_list(store, &engines, error) != MSK_STORE_DONE ||
+        msk_store_queue_figures(store, queue, error) != MSK_STORE_DONE ||
+        msk_store_findings(store, &findings, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    g_ptr_array_unref(self->findings);
+    self->findings = findings;
+    self->n_unclaimed = queue[MSK_NOTIFICATION_NEW].count;
+    self->n_engines = 0;
+    for (unsigned i = 0; i < engines->len; i++) {
+        self->n_engines += ((const MskEngineRecord *) engines->pdata[i])->lease_left_ms > 0 ? 1 : 0;
+    }
+    return true;
+}
+
+bool
+msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t until_us,
+                 GError **error)
+{
+    g_auto(MskHistoryBuilder)
+        builder = {.entries = self->entries,
+                   .outages = g_hash_table_new(g_str_hash, g_str_equal),
+                   .stalls = g_hash_table_new(g_str_hash, g_str_equal),
+                   .listings = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_listing),
+                   .host_entries = g_hash_table_new(g_str_hash, g_str_equal),
+                   .storage_entries = g_hash_table_new(g_str_hash, g_str_equal)};
+
+    g_ptr_array_set_size(self->entries, 0);
+    msk_down_list_free(self->down);
+    self->down = msk_down_list_new();
+    if (!msk_history_read_engines(self, store, error) ||
+        !read_events(self, store, since_us - LEAD_US, error)) {
+        return false;
+    }
+    for (unsigned i = 0; i < self->events->len; i++) {
+        msk_history_note_event(&builder, g_ptr_array_index(self->events, i));
+    }
+    if (!msk_history_note_records(&builder, self, store, error)) {
+        g_ptr_array_set_size(self->entries, 0);
+        return false;
+    }
+    for (unsigned i = 0; self->list_instances != NULL && i < self->entries->len; i++) {
+        msk_history_list_stranded(&builder, g_ptr_array_index(self->entries, i), self);
+    }
+    msk_history_count_stranded(&builder, self);
+    finish_entries(self->entries, since_us, until_us);
+    return true;
+}
+
+MskHistory *
+msk_history_new(void)
+{
+    MskHistory *self = g_new0(MskHistory, 1);
+
+    self->entries = g_ptr_array_new_with_free_func(msk_history_entry_free);
+    self->events = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free);
+    self->findings = msk_findings_new();
+    self->down = msk_down_list_new();
+    self->last_event_id = -1;
+    return self;
+}
+
+void
+msk_history_free(MskHistory *self)
+{
+    if (self != NULL) {
+        g_ptr_array_unref(self->entries);
+        g_ptr_array_unref(self->events);
+        g_ptr_array_unref(self->findings);
+        msk_down_list_free(self->down);
+        g_free(self);
+    }
+}
+
+static gboolean
+is_of_notification(const void *event, const void *uuid)
+{
+    return g_strcmp0(((const MskEvent *) event)->notification_uuid, uuid) == 0;
+}
+
+void
+msk_history_keep_notification(MskHistory *self, const char *uuid)
+{
+    for (unsigned i = self->entries->len; i > 0; i--) {
+        const MskHistoryEntry *entry = g_ptr_array_index(self->entries, i - 1);
+
+        if (!g_ptr_array_find_with_equal_func(entry->events, uuid, is_of_notification, NULL)) {
+            g_ptr_array_remove_index(self->entries, i - 1);
+        }
+    }
+}

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * history: the failures of a period, for `report` and `watch`. Events say what happened, and the
+ * records say what is true now. The status of a notification says nothing here.
+ *
+ *   history ── entry "Host cmp1 failed" ─┬─ steps:   "Held by gate heartbeat" 10:00:02 to 10:00:31
+ *                                        ├─ outages: web-1, 10:00:00 to 10:00:40, back on cmp3
+ *                                        └─ events
+ *
+ * Its text may come from users, so the caller makes it printable.
+ */
+
+#include "engine/core/down_count.h"
+#include "store/db/store.h"
+#include "store/records/event.h"
+#include "store/records/instance_record.h"
+
+typedef enum {
+    MSK_OUTAGE_IS_DOWN,
+    MSK_OUTAGE_IS_BACK, /* it was seen running */
+    MSK_OUTAGE_IS_LEFT_DOWN,
+    MSK_OUTAGE_IS_DROPPED, /* its owner or an operator has stopped, moved or deleted it */
+    MSK_OUTAGE_IS_UNKNOWN, /* nothing waits for it any more, and nobody has seen it run */
+    MSK_N_OUTAGE_STATES,   /* keep last */
+} MskOutageState;
+
+typedef struct MskHistoryEntry MskHistoryEntry;
+
+typedef struct MskOutage {
+    char *uuid;
+    char *target; /* (nullable) the host to which it was evacuated */
+    char *reason; /* (nullable) why it is not back */
+    MskOutageState state;
+    int64_t start_us;
+    int64_t end_us;     /* 0: it is down */
+    bool has_successor; /* the instance has a later outage */
+
+    /* While the entries are built. */
+    struct MskOutage *predecessor; /* (nullable) */
+    bool is_repeat;                /* another outage stands for it */
+
+    MskHistoryEntry *entry;
+    GPtrArray *holders;           /* char *: the hosts on whose behalf the engine waits for it */
+    const MskEvent *last_failure; /* (nullable) */
+} MskOutage;
+
+/* A wait at a gate, or the fencing. */
+typedef struct {
+    char *name;
+    char *note; /* (nullable) */
+    int64_t start_us;
+    int64_t end_us; /* 0: not ended */
+    bool is_hold;
+    bool has_failed;
+} MskHistoryStep;
+
+typedef enum {
+    MSK_ENTRY_NEEDS_OPERATOR,
+    MSK_ENTRY_OPEN,
+    MSK_ENTRY_LEFT_DOWN,
+    MSK_ENTRY_UNKNOWN,
+    MSK_ENTRY_RECOVERED, /* instances were down, and all that should run were seen running */
+    MSK_ENTRY_FALSE_ALARM,
+    MSK_ENTRY_NO_OUTAGE,
+    MSK_N_ENTRY_RESULTS, /* keep last */
+} MskEntryResult;
+
+typedef enum {
+    MSK_ENTRY_HOST_FINE, /* the entry is only about instances */
+    MSK_ENTRY_HOST_FAILED,
+    MSK_ENTRY_HOST_DEGRADED,
+    MSK_ENTRY_HOST_ALIVE, /* before anything was done to it */
+    MSK_ENTRY_HOST_ENDED, /* it was evacuated, is back, or has its nova-compute again */
+    MSK_ENTRY_HOST_UNKNOWN,
+} MskEntryHost;
+
+/* One failure: of a host, of its nova-compute, of its storage, or of one instance. */
+struct MskHistoryEntry {
+    MskFailure failure;
+    bool is_of_service; /* the failure is not of the whole host, but of its nova-compute */
+    char *host_uuid;
+    char *host;
+    MskEntryHost host_state;
+    MskEntryResult result;
+    int64_t start_us;
+    int64_t end_us;     /* 0: not ended */
+    GPtrArray *steps;   /* MskHistoryStep */
+    GPtrArray *outages; /* MskOutage */
+    GPtrArray *events;  /* MskEvent (owned by the history), the oldest first */
+    unsigned n_outages[MSK_N_OUTAGE_STATES];
+    bool lacks_storage; /* its host still does */
+    bool is_refuted;    /* its host has lived through the evacuation */
+    bool is_hidden;     /* it is a part of another entry, or has turned out to be no failure */
+
+    /* From the records, while it has not ended. */
+    char *waits_for;      /* (nullable) */
+    const char *advice;   /* (static) (nullable) */
+    char *command;        /* (nullable) that follows the advice, ready for a shell */
+    bool is_urgent;       /* nothing comes back without the advice */
+    bool follows_no_move; /* so only their own records say that instances are still down */
+    bool is_cancelled;
+    bool is_host_missing;
+    bool is_on_maintenance;
+    bool may_be_planned; /* its host went missing during its maintenance */
+    bool is_listed;      /* the instances of its failed host are among the outages */
+};
+
+typedef struct {
+    GPtrArray *entries; /* MskHistoryEntry: those that have not ended, then the newest first */
+    unsigned n_engines;
+    int64_t n_unclaimed; /* notifications that no engine has taken */
+    GPtrArray *findings; /* MskFinding: those that are open now */
+    MskDownList *down;   /* what is down now, whatever the period */
+
+    /* (nullable) Set by the caller, to list the missing hosts that no evacuation follows.
+     * Returns: (transfer full) (nullable) (element-type MskInstance) */
+    GPtrArray *(*list_instances)(void *data, const char *host);
+    void *list_data;
+    bool counts_outages; /* set by the caller: without a list, a host's open outages are down */
+
+    GPtrArray *events;
+    int64_t last_event_id; /* -1: none was read */
+} MskHistory;
+
+MskHistory *msk_history_new(void);
+void msk_history_free(MskHistory *self);
+G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskHistory, msk_history_free)
+
+/**
+ * msk_history_read: finds the failures that lasted into the period. A further call reads only new
+ * events, and must not have an earlier @since_us.
+ * @until_us: 0 for no end. What became of a failure is told even if that was later.
+ *
+ * Returns: false when the database fails; the entries are then gone.
+ */
+bool msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t until_us,
+                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_history_read_engines: updates only n_engines, n_unclaimed and the findings. */
+bool msk_history_read_engines(MskHistory *self, MskStore *store,
+                              GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_history_keep_notification: removes the entries that have nothing to do with it. */
+void msk_history_keep_notification(MskHistory *self, const char *uuid);
+
+typedef struct {
+    unsigned n_outages[MSK_N_OUTAGE_STATES];
+    unsigned n_to_recover; /* all but the dropped ones */
+    unsigned n_down;       /* these three are of MskHistory.down */
+    unsigned n_crashed;
+    unsigned n_unlisted;
+    unsigned n_silent;  /* hosts with the finding host_silent, if nothing is known to be down */
+    bool lacks_outages; /* the instances of a failed host are not among them */
+    unsigned n_left;    /* left down on a living host, and not seen since */
+    unsigned n_results[MSK_N_ENTRY_RESULTS];
+    int64_t median_us; /* of the outages of instances that are back */
+    int64_t longest_us;
+} MskHistoryTotals;
+
+MskHistoryTotals msk_history_totals(const MskHistory *self);
+
+/** msk_history_read_day: Returns: (transfer full) (nullable) the last day, from the database alone. */
+MskHistory *msk_history_read_day(MskStore *store, GError **error);
+
+/** msk_history_count_left: @ret: (out) n_left of the last day, for views that show no history. */
+bool msk_history_count_left(MskStore *store, unsigned *ret, GError **error);
+
+/** msk_history_entry_kind: Returns: (static) for scripts. */
+const char *msk_history_entry_kind(const MskHistoryEntry *self);
+
+typedef struct {
+    const char *name; /* for scripts */
+    const char *text;
+} MskResultWords;
+
+const MskResultWords *msk_entry_result_words(MskEntryResult result);
+const MskResultWords *msk_outage_state_words(MskOutageState state);

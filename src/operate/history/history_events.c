@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* What the events say: when each failure and outage began, and how it ended. */
+
+#include "engine/host/gates.h"
+#include "operate/history/history_private.h"
+
+static MskHistoryFailure
+failure_of_event(const MskEvent *event)
+{
+    MskHistoryFailure found = {MSK_FAILURE_HOST, event->host_uuid, msk_event_get(event, "host"),
+                               MIN(msk_event_time(event, "failed_us"), event->at_us)};
+
+    for (MskFailure failure = 0; failure < MSK_N_FAILURES; failure++) {
+        if (g_strcmp0(msk_event_get(event, "failure"), msk_failure_name(failure)) == 0) {
+            found.failure = failure;
+        }
+    }
+    return found;
+}
+
+static MskOutage *
+note_down(MskHistoryBuilder *self, const MskEvent *event, const char *uuid)
+{
+    MskOutage *outage = g_hash_table_lookup(self->outages, uuid);
+    MskHistoryFailure failure = failure_of_event(event);
+    /* Each attempt of an evacuation names the instances again that it leaves on the host. */
+    bool is_repeated = outage != NULL && outage->state == MSK_OUTAGE_IS_LEFT_DOWN &&
+                       event->notification_uuid != NULL &&
+                       outage->entry == g_hash_table_lookup(self->host_entries, event->host_uuid);
+
+    if (outage == NULL || (outage->state != MSK_OUTAGE_IS_DOWN && !is_repeated)) {
+        outage = msk_history_begin_outage(self, uuid, &failure);
+    }
+    if (!g_ptr_array_find_with_equal_func(outage->holders, event->host_uuid, g_str_equal, NULL)) {
+        g_ptr_array_add(outage->holders, g_strdup(event->host_uuid));
+        outage->last_failure = event;
+    }
+    return outage;
+}
+
+/* The boot of an evacuated host ends its failure, however long the repair has taken. */
+static bool
+is_same_failure(const MskOutage *first, const MskOutage *second)
+{
+    return first->entry == second->entry ||
+           (first->entry->failure == MSK_FAILURE_HOST &&
+            second->entry->failure == MSK_FAILURE_REBOOT &&
+            g_str_equal(first->entry->host_uuid, second->entry->host_uuid) &&
+            (first->target != NULL || first->state != MSK_OUTAGE_IS_BACK));
+}
+
+/* A host that boots reports the instances that it had, and does not know what became of them. */
+static void
+end_dropped(MskOutage *outage, int64_t at_us, const char *reason)
+{
+    MskOutage *first = outage->predecessor;
+    int64_t entry_end_us = outage->entry->end_us;
+
+    msk_history_end_outage(outage, MSK_OUTAGE_IS_DROPPED, at_us, reason);
+    if (first == NULL || outage->target != NULL || !is_same_failure(first, outage)) {
+        return;
+    }
+    outage->is_repeat = true;
+    outage->entry->end_us = entry_end_us;
+    if (first->state == MSK_OUTAGE_IS_LEFT_DOWN) {
+        msk_history_set_outage_state(first, MSK_OUTAGE_IS_DROPPED);
+        msk_history_set_text(&first->reason, outage->reason);
+    }
+}
+
+/* A host that an instance has left can drop it while its present host still waits for it. */
+static void
+drop_outage(MskOutage *outage, const MskEvent *event, const char *reason)
+{
+    unsigned index = 0;
+
+    if (g_ptr_array_find_with_equal_func(outage->holders, event->host_uuid, g_str_equal, &index)) {
+        g_ptr_array_remove_index(outage->holders, index);
+    }
+    if (outage->holders->len == 0) {
+        end_dropped(outage, event->at_us, reason);
+    }
+}
+
+/* The end of a move is recorded late if its engine has died. */
+static bool
+has_failed_on_target(const MskOutage *outage)
+{
+    const MskEvent *last = outage->last_failure;
+
+    return last != NULL && g_strcmp0(msk_event_get(last, "host"), outage->target) == 0 &&
+           g_ptr_array_find_with_equal_func(outage->holders, last->host_uuid, g_str_equal, NULL);
+}
+
+static void
+follow_outage(MskOutage *outage, const MskEvent *event)
+{
+    const char *reason = msk_event_get(event, "reason");
+    bool is_moved = event->kind == MSK_EVENT_MOVE_SUCCEEDED;
+
+    if (is_moved) {
+        msk_history_set_text(&outage->target, msk_event_get(event, "target"));
+    }
+    if (is_moved && msk_event_get(event, "stays_off") != NULL) {
+        drop_outage(outage, event, "it was evacuated, and is stopped");
+    } else if (is_moved && has_failed_on_target(outage)) {
+        drop_outage(outage, event, NULL);
+    } else if (is_moved || event->kind == MSK_EVENT_INSTANCE_RUNS) {
+        msk_history_end_outage(outage, MSK_OUTAGE_IS_BACK, event->at_us, NULL);
+    } else if (event->kind == MSK_EVENT_LEFT_OFF) {
+        msk_history_end_outage(outage, MSK_OUTAGE_IS_LEFT_DOWN, event->at_us, reason);
+    } else if (event->kind == MSK_EVENT_INSTANCE_DROPPED || event->kind == MSK_EVENT_MOVE_IGNORED) {
+        drop_outage(outage, event, reason);
+    } else if (event->kind == MSK_EVENT_MOVE_FAILED) {
+        msk_history_set_text(&outage->reason, reason);
+    }
+}
+
+/* Returns: (nullable) the entry of the event. */
+static MskHistoryEntry *
+note_instance_event(MskHistoryBuilder *self, const MskEvent *event, const char *uuid)
+{
+    MskOutage *outage = g_hash_table_lookup(self->outages, uuid);
+    bool is_of_move = event->kind >= MSK_EVENT_GATE_HELD && event->kind < MSK_EVENT_HOOK;
+
+    if (event->kind == MSK_EVENT_INSTANCE_DOWN ||
+        (outage == NULL && msk_event_get(event, "failure") != NULL)) {
+        outage = note_down(self, event, uuid);
+    }
+    if (outage != NULL && outage->state == MSK_OUTAGE_IS_DOWN) {
+        follow_outage(outage, event);
+    }
+    return is_of_move ||
+                   (event->kind == MSK_EVENT_INSTANCE_DOWN && event->notification_uuid != NULL)
+               ? g_hash_table_lookup(self->host_entries, event->host_uuid)
+           : outage != NULL ? outage->entry
+                            : NULL;
+}
+
+MskHistoryStep *
+msk_history_open_step(const MskHistoryEntry *entry)
+{
+    MskHistoryStep *last =
+        entry->steps->len > 0 ? g_ptr_array_index(entry->steps, entry->steps->len - 1) : NULL;
+
+    return last != NULL && last->end_us == 0 ? last : NULL;
+}
+
+static void
+follow_steps(MskHistoryEntry *entry, const MskEvent *event)
+{
+    MskHistoryStep *step = msk_history_open_step(entry);
+    bool is_held = event->kind == MSK_EVENT_GATE_HELD;
+    bool has_failed = is_held || event->kind == MSK_EVENT_NOT_RECOVERED;
+    bool begins = is_held || event->kind == MSK_EVENT_FENCING;
+    bool is_decided = entry->host_state != MSK_ENTRY_HOST_FAILED ||
+                      event->kind == MSK_EVENT_HOST_EVACUATING ||
+                      event->kind == MSK_EVENT_GATE_OPEN;
+
+    if (step != NULL && (begins || has_failed || is_decided)) {
+        step->end_us = MAX(event->at_us, step->start_us);
+        step->has_failed = !step->is_hold && has_failed;
+        if (step->has_failed) {
+            msk_history_set_text(&step->note, msk_event_get(event, "reason"));
+        }
+    }
+    if (begins) {
+        step = g_new0(MskHistoryStep, 1);
+        step->name = is_held ? g_strconcat("Held by gate ", msk_event_get(event, "gate"), NULL)
+                             : g_strdup("Fence the host");
+        step->note = g_strdup(msk_event_get(event, "reason"));
+        step->start_us = event->at_us;
+        step->is_hold = is_held;
+        g_ptr_array_add(entry->steps, step);
+    }
+}
+
+bool
+msk_history_is_host_open(const MskHistoryEntry *entry)
+{
+    return entry != NULL && (entry->host_state == MSK_ENTRY_HOST_FAILED ||
+                             entry->host_state == MSK_ENTRY_HOST_DEGRADED);
+}
+
+void
+msk_history_end_host_failure(MskHistoryEntry *entry, MskEntryHost state, int64_t at_us)
+{
+    entry->host_state = state;
+    entry->end_us = MAX(entry->end_us, at_us);
+}
+
+/* @last: (nullable) the host's last entry. */
+MskHistoryEntry *
+msk_history_begin_host_failure(MskHistoryBuilder *self, MskHistoryEntry *last,
+                               const MskHistoryFailure *failure, bool is_of_service)
+{
+    MskEntryHost state = is_of_service ? MSK_ENTRY_HOST_DEGRADED : MSK_ENTRY_HOST_FAILED;
+    MskHistoryEntry *entry = last;
+
+    if (last != NULL && last->host_state == state) {
+        return last;
+    }
+    if (msk_history_is_host_open(last)) {
+        msk_history_end_host_failure(
+            last, is_of_service ? MSK_ENTRY_HOST_ALIVE : MSK_ENTRY_HOST_ENDED, failure->at_us);
+    }
+    /* A host that has begun to shut down, or whose instances are still down, has its entry. */
+    if (is_of_service || last == NULL || last->n_outages[MSK_OUTAGE_IS_DOWN] == 0) {
+        entry = msk_history_add_entry(self, failure);
+    }
+    entry->failure = MSK_FAILURE_HOST;
+    entry->is_of_service = is_of_service;
+    entry->host_state = state;
+    return entry;
+}
+
+/* Returns: (nullable) the entry of the event. */
+static MskHistoryEntry *
+note_host_event(MskHistoryBuilder *self, const MskEvent *event)
+{
+    MskHistoryEntry *entry = g_hash_table_lookup(self->host_entries, event->host_uuid);
+    MskHistoryFailure failure = failure_of_event(event);
+    MskEventKind kind = event->kind;
+
+    if (kind == MSK_EVENT_HOST_SUSPECT || kind == MSK_EVENT_HOST_FENCING ||
+        kind == MSK_EVENT_HOST_EVACUATING || kind == MSK_EVENT_HOST_DEGRADED) {
+        entry =
+            msk_history_begin_host_failure(self, entry, &failure, kind == MSK_EVENT_HOST_DEGRADED);
+    } else if (msk_history_is_host_open(entry) &&
+               (kind == MSK_EVENT_HOST_DOWN || kind == MSK_EVENT_HOST_RETURNING ||
+                kind == MSK_EVENT_HOST_IN_SERVICE)) {
+        const char *from = msk_event_get(event, "from");
+        bool was_undecided = g_strcmp0(from, msk_host_state_name(MSK_HOST_SUSPECT)) == 0 ||
+                             g_strcmp0(from, msk_host_state_name(MSK_HOST_FENCING)) == 0;
+
+        msk_history_end_host_failure(entry,
+                                     was_undecided && kind != MSK_EVENT_HOST_DOWN
+                                         ? MSK_ENTRY_HOST_ALIVE
+                                         : MSK_ENTRY_HOST_ENDED,
+                                     event->at_us);
+    } else if (entry != NULL && kind == MSK_EVENT_DRY_RUN) {
+        entry->host_state = MSK_ENTRY_HOST_UNKNOWN;
+    }
+    if (entry != NULL) {
+        follow_steps(entry, event);
+    }
+    return entry;
+}
+
+void
+msk_history_note_event(MskHistoryBuilder *self, MskEvent *event)
+{
+    const char *instance = msk_event_get(event, "instance");
+
+    if (event->host_uuid == NULL) {
+        return; /* a pause, or a command */
+    }
+    bool is_of_storage =
+        event->kind == MSK_EVENT_HOST_LOST_STORAGE || event->kind == MSK_EVENT_HOST_HAS_STORAGE;
+    MskHistoryEntry *entry = is_of_storage      ? msk_history_note_storage_event(self, event)
+                             : instance != NULL ? note_instance_event(self, event, instance)
+                                                : note_host_event(self, event);
+
+    if (entry != NULL) {
+        g_ptr_array_add(entry->events, event);
+        entry->is_listed = entry->is_listed || event->kind == MSK_EVENT_INSTANCES_FOUND;
+    }
+}

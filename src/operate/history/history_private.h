@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* What history.c and the files history_*.c share. Each calls only those to its right:
+ *
+ *   history.c ─▶ records ─▶ events ─▶ storage ─▶ entries
+ */
+
+#include "operate/history/history.h"
+#include "store/records/host_states.h"
+
+/* While the entries are built. Only one table owns its values. */
+typedef struct {
+    GPtrArray *entries;
+    GHashTable *outages;      /* an instance's uuid to its last MskOutage */
+    GHashTable *host_entries; /* a host's uuid to its last entry of a failure or a reboot */
+    GHashTable *storage_entries;
+    GHashTable *stalls;       /* as @outages, but these are only known from a storage report */
+    GHashTable *listings;     /* owns them: a host's name to a GPtrArray of MskInstance, or NULL */
+    MskHostOverview overview; /* read after the events */
+} MskHistoryBuilder;
+
+/* Where and when something failed. */
+typedef struct {
+    MskFailure failure;
+    const char *host_uuid;
+    const char *host; /* (nullable) */
+    int64_t at_us;
+} MskHistoryFailure;
+
+/* ---- history_entries.c ----------------------------------------------------------------------- */
+
+void msk_history_set_text(char **field, const char *text);
+MskHistoryEntry *msk_history_add_entry(MskHistoryBuilder *self, const MskHistoryFailure *failure);
+MskHistoryEntry *msk_history_entry_for(MskHistoryBuilder *self, const MskHistoryFailure *failure);
+MskOutage *msk_history_add_outage(MskHistoryEntry *entry, const char *uuid, int64_t start_us);
+MskOutage *msk_history_begin_outage(MskHistoryBuilder *self, const char *uuid,
+                                    const MskHistoryFailure *failure);
+/** msk_history_find_stall: Returns: (nullable) */
+MskOutage *msk_history_find_stall(const MskHistoryBuilder *self, const char *uuid, const char *host_uuid);
+void msk_history_entry_free(void *data);
+void msk_history_set_outage_state(MskOutage *outage, MskOutageState state);
+void msk_history_end_outage(MskOutage *outage, MskOutageState state, int64_t at_us,
+                            const char *reason);
+
+/* ---- history_events.c ------------------------------------------------------------------------ */
+
+void msk_history_note_event(MskHistoryBuilder *self, MskEvent *event);
+/** msk_history_open_step: Returns: (nullable) */
+MskHistoryStep *msk_history_open_step(const MskHistoryEntry *entry);
+bool msk_history_is_host_open(const MskHistoryEntry *entry);
+/** msk_history_begin_host_failure: @last: (nullable) the host's last entry. */
+MskHistoryEntry *msk_history_begin_host_failure(MskHistoryBuilder *self, MskHistoryEntry *last,
+                                                const MskHistoryFailure *failure,
+                                                bool is_of_service);
+void msk_history_end_host_failure(MskHistoryEntry *entry, MskEntryHost state, int64_t at_us);
+
+/* ---- history_records.c ----------------------------------------------------------------------- */
+
+bool msk_history_note_records(MskHistoryBuilder *self, const MskHistory *history, MskStore *store,
+                              GError **error);
+void msk_history_list_stranded(MskHistoryBuilder *self, MskHistoryEntry *entry,
+                               const MskHistory *history);
+/** msk_history_count_stranded: completes history->down. */
+void msk_history_count_stranded(MskHistoryBuilder *self, const MskHistory *history);
+
+/* ---- history_storage.c ----------------------------------------------------------------------- */
+
+/** msk_history_note_storage_event: Returns: (nullable) the entry of the event. */
+MskHistoryEntry *msk_history_note_storage_event(MskHistoryBuilder *self, const MskEvent *event);
+
+/** msk_history_note_storage_records: @open: (inout) the entries and outages that have not ended. */
+bool msk_history_note_storage_records(MskHistoryBuilder *self, MskStore *store, GHashTable *open,
+                                      GError **error);

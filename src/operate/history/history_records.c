@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* What the records say: which failures and outages are still open, and what they wait for. */
+
+#include "engine/host/gates.h"
+#include "engine/host/liveness.h"
+#include "engine/plan/planner.h"
+#include "operate/history/history_private.h"
+#include "checks/host_advice.h"
+#include "store/tables/notification_rows.h"
+
+static bool
+is_unrecovered(const MskHostRecord *record)
+{
+    return record->state != MSK_HOST_DOWN && !msk_host_record_awaits_boot(record) &&
+           (msk_host_state_is_failed(record->state) || !msk_host_is_alive(record));
+}
+
+/* Each host is queried once for a history. Returns: (nullable) (element-type MskInstance) */
+static const GPtrArray *
+list_instances(MskHistoryBuilder *self, const MskHistory *history, const char *host)
+{
+    if (history->list_instances != NULL && !g_hash_table_contains(self->listings, host)) {
+        g_hash_table_insert(self->listings, g_strdup(host),
+                            history->list_instances(history->list_data, host));
+    }
+    return g_hash_table_lookup(self->listings, host);
+}
+
+static void
+take_advice(const MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHostRecord *record,
+            bool is_urgent)
+{
+    MskHostAdvice advice = msk_host_advise(record, self->overview.pauses);
+
+    g_free(entry->waits_for);
+    g_free(entry->command);
+    entry->waits_for = advice.waits_for;
+    entry->advice = advice.advice;
+    entry->command = advice.command;
+    entry->is_urgent = advice.advice != NULL && (is_urgent || advice.instances_wait);
+}
+
+/* @open: (inout) the entries whose host has not been recovered. */
+static void
+note_host_record(MskHistoryBuilder *self, const MskHostRecord *record, GHashTable *open)
+{
+    MskHistoryEntry *entry = g_hash_table_lookup(self->host_entries, record->host->uuid);
+    bool is_failed = is_unrecovered(record);
+    MskRecordTime since = is_failed && record->evidence.missing_since.us != 0
+                              ? record->evidence.missing_since
+                              : record->since;
+    const MskHistoryFailure failure = {MSK_FAILURE_HOST, record->host->uuid, record->host->name,
+                                       msk_to_wall(since, record->ahead_us).wall_us};
+
+    if (is_failed && entry != NULL && entry->host_state == MSK_ENTRY_HOST_UNKNOWN) {
+        entry->host_state = MSK_ENTRY_HOST_FAILED; /* a dry run has left it as it was */
+    }
+    if (is_failed || record->state == MSK_HOST_DEGRADED) {
+        entry = msk_history_begin_host_failure(self, entry, &failure, !is_failed);
+        take_advice(self, entry, record, !is_failed || entry->n_outages[MSK_OUTAGE_IS_DOWN] > 0);
+        g_hash_table_add(open, entry);
+    }
+    if (record->evidence.refuted_at.us != 0) {
+        entry = entry != NULL ? entry : msk_history_add_entry(self, &failure);
+        entry->is_refuted = true;
+        take_advice(self, entry, record, true);
+    }
+    if (entry != NULL) {
+        entry->is_host_missing = !msk_host_is_alive(record);
+        entry->is_on_maintenance = record->wish.maintenance;
+        entry->may_be_planned = record->wish.maintenance &&
+                                !msk_host_state_is_failed(record->state) && entry->events->len == 0;
+        entry->is_cancelled = record->wish.is_cancelled;
+        entry->follows_no_move = record->wish.is_cancelled ||
+                                 (record->state == MSK_HOST_EVACUATING &&
+                                  record->attempts.n_failed > 0 && !record->attempts.is_claimed);
+    }
+}
+
+/* No event says that a cancellation has ended a step, but its notification has ended with it. */
+static bool
+end_cancelled_step(MskHistoryBuilder *self, MskStore *store, const MskHostRecord *record,
+                   GError **error)
+{
+    const MskHistoryEntry *entry = g_hash_table_lookup(self->host_entries, record->host->uuid);
+    MskHistoryStep *step =
+        entry != NULL && entry->is_cancelled ? msk_history_open_step(entry) : NULL;
+    g_autoptr(MskNotification) receipt = NULL;
+
+    if (step == NULL || record->notification_uuid == NULL) {
+        return true;
+    }
+    MskStoreResult result =
+        msk_store_notification_get(store, record->notification_uuid, &receipt, error);
+
+    if (result == MSK_STORE_DONE) {
+        step->end_us = MAX(receipt->meta.updated_at_us, step->start_us);
+    }
+    return result != MSK_STORE_FAILED;
+}
+
+static void
+advise_instance(const MskHistoryBuilder *self, MskHistoryEntry *entry,
+                const MskInstanceRecord *record, const MskHostRecord *host)
+{
+    if (entry->is_urgent) {
+        return;
+    }
+    if (is_unrecovered(host) || host->wish.maintenance) {
+        take_advice(self, entry, host, host->wish.maintenance);
+    } else if (record->state == MSK_DOWN_STORAGE_FAILED) {
+        entry->advice = "Repair the storage; the instances are then resumed or restarted";
+        entry->is_urgent = true;
+    } else if (record->attempts.n_failed > 0 && !record->attempts.is_claimed) {
+        entry->advice = "Remove the cause, then run";
+        g_free(entry->command);
+        entry->command = msk_command_for_host("masakari-manage recovery retry HOST", record->uuid);
+        entry->is_urgent = true;
+    }
+}
+
+static MskOutage *
+note_instance_record(MskHistoryBuilder *self, const MskInstanceRecord *record,
+                     const MskHostRecord *host)
+{
+    MskOutage *outage = g_hash_table_lookup(self->outages, record->uuid);
+    int64_t since_us = msk_to_wall(record->since, record->ahead_us).wall_us;
+    int64_t failed_us = record->failed_at.wall_us;
+    const MskHistoryFailure failure = {
+        msk_failure_of(record, msk_host_state_is_failed(host->state)), record->host_uuid,
+        host->host->name, failed_us != 0 ? MIN(failed_us, since_us) : since_us};
+
+    if (outage == NULL || outage->state != MSK_OUTAGE_IS_DOWN) {
+        outage = msk_history_begin_outage(self, record->uuid, &failure);
+    }
+    msk_history_set_text(&outage->reason, msk_down_describe(record));
+    advise_instance(self, outage->entry, record, host);
+    return outage;
+}
+
+/* @hosts: (inout) a host's uuid to its MskHostRecord. @ret: NULL if the host was removed. */
+static bool
+find_host(MskStore *store, GHashTable *hosts, const char *uuid, MskHostRecord **ret, GError **error)
+{
+    *ret = g_hash_table_lookup(hosts, uuid);
+    if (*ret != NULL) {
+        return true;
+    }
+    MskStoreResult result = msk_store_host_record(store, uuid, ret, error);
+
+    if (result == MSK_STORE_DONE) {
+        (void) g_hash_table_insert(hosts, (*ret)->host->uuid, *ret);
+    }
+    return result != MSK_STORE_FAILED;
+}
+
+static bool
+is_unconfirmed(const MskOutage *outage, GHashTable *open)
+{
+    return outage->state == MSK_OUTAGE_IS_DOWN && !g_hash_table_contains(open, outage);
+}
+
+/* A cancelled evacuation leaves no records, so only the host's list says what is still on it. */
+static void
+confirm_cancelled(MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHistory *history,
+                  GHashTable *open)
+{
+    bool has_unconfirmed = false;
+
+    if (!entry->is_cancelled || !entry->is_host_missing || !entry->is_listed) {
+        return;
+    }
+    for (unsigned i = 0; i < entry->outages->len && !has_unconfirmed; i++) {
+        has_unconfirmed = is_unconfirmed(g_ptr_array_index(entry->outages, i), open);
+    }
+    if (!has_unconfirmed) {
+        return;
+    }
+    const GPtrArray *instances = list_instances(self, history, entry->host);
+
+    entry->is_listed = instances != NULL;
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+        MskOutage *outage = g_hash_table_lookup(self->outages, instance->uuid);
+
+        if (outage != NULL && outage->entry == entry && is_unconfirmed(outage, open)) {
+            msk_history_set_text(&outage->reason,
+                                 instance->is_leaving
+                                     ? "its recovery was cancelled, but it is on its way"
+                                     : "its recovery was cancelled");
+            g_hash_table_add(open, outage);
+        }
+    }
+}
+
+/* What no record confirms is not open, whatever the last event said. */
+static void
+close_unconfirmed(MskHistoryEntry *entry, GHashTable *open)
+{
+    const MskEvent *last =
+        entry->events->len > 0 ? g_ptr_array_index(entry->events, entry->events->len - 1) : NULL;
+    int64_t last_us = last != NULL ? last->at_us : entry->end_us;
+    MskHistoryStep *step = msk_history_open_step(entry);
+
+    if (msk_history_is_host_open(entry) && !g_hash_table_contains(open, entry)) {
+        msk_history_end_host_failure(entry, MSK_ENTRY_HOST_UNKNOWN, last_us);
+    }
+    entry->lacks_storage = entry->lacks_storage && g_hash_table_contains(open, entry);
+    if (step != NULL && entry->host_state != MSK_ENTRY_HOST_FAILED) {
+        step->end_us = MAX(last_us, step->start_us);
+    }
+    if (entry->host_state == MSK_ENTRY_HOST_FAILED && !entry->follows_no_move) {
+        return;
+    }
+    for (unsigned i = 0; i < entry->outages->len; i++) {
+        MskOutage *outage = g_ptr_array_index(entry->outages, i);
+
+        if (is_unconfirmed(outage, open)) {
+            msk_history_end_outage(outage, MSK_OUTAGE_IS_UNKNOWN, last_us,
+                                   "the engine no longer waits for it, and has not seen it run");
+        }
+    }
+}
+
+bool
+msk_history_note_records(MskHistoryBuilder *self, const MskHistory *history, MskStore *store,
+                         GError **error)
+{
+    g_autoptr(GPtrArray) down = NULL;
+    g_autoptr(GHashTable) open = g_hash_table_new(NULL, NULL); /* of entries and outages */
+    g_autoptr(GHashTable) hosts =
+        g_hash_table_new_full(g_str_hash, g_str_equal, NULL, (GDestroyNotify) msk_host_record_free);
+
+    if (msk_store_host_overview(store, &self->overview, error) != MSK_STORE_DONE ||
+        msk_store_down_and_crashed(store, &down, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    msk_down_list_add_records(history->down, down);
+    for (unsigned i = 0; i < self->overview.troubled->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(self->overview.troubled, i);
+
+        note_host_record(self, record, open);
+        if (!end_cancelled_step(self, store, record, error)) {
+            return false;
+        }
+    }
+    for (unsigned i = 0; i < down->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(down, i);
+        MskHostRecord *host = NULL;
+
+        /* Nothing says when a crash happened for which the engine does not wait. */
+        if (record->state != MSK_AT_REST &&
+            !find_host(store, hosts, record->host_uuid, &host, error)) {
+            return false;
+        }
+        if (host != NULL) {
+            g_hash_table_add(open, note_instance_record(self, record, host));
+        }
+    }
+    if (!msk_history_note_storage_records(self, store, open, error)) {
+        return false;
+    }
+    for (unsigned i = 0; i < self->entries->len; i++) {
+        confirm_cancelled(self, g_ptr_array_index(self->entries, i), history, open);
+        close_unconfirmed(g_ptr_array_index(self->entries, i), open);
+    }
+    return true;
+}
+
+/* Until its evacuation begins, no event or record names the instances of a missing host. */
+void
+msk_history_list_stranded(MskHistoryBuilder *self, MskHistoryEntry *entry,
+                          const MskHistory *history)
+{
+    if (entry->host_state != MSK_ENTRY_HOST_FAILED || !entry->is_host_missing || entry->is_listed) {
+        return;
+    }
+    const MskHistoryFailure failure = {MSK_FAILURE_HOST, entry->host_uuid, entry->host,
+                                       entry->start_us};
+    const GPtrArray *instances = list_instances(self, history, entry->host);
+
+    entry->is_listed = instances != NULL;
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+        const MskOutage *last = g_hash_table_lookup(self->outages, instance->uuid);
+        bool is_counted =
+            last != NULL && (last->state == MSK_OUTAGE_IS_DOWN ||
+                             (last->state == MSK_OUTAGE_IS_LEFT_DOWN && last->entry == entry));
+
+        if (instance->should_run && !is_counted) {
+            msk_history_set_text(&msk_history_begin_outage(self, instance->uuid, &failure)->reason,
+                                 "its host is missing");
+        }
+    }
+    if (entry->is_on_maintenance && instances != NULL && entry->outages->len == 0) {
+        entry->is_hidden = entry->may_be_planned; /* a drained host is meant to be rebooted */
+        entry->advice = "No instance should run on it. When it is up again, run";
+        g_free(entry->command);
+        entry->command = msk_command_for_host("masakari-manage host return HOST", entry->host);
+    }
+    if (entry->is_on_maintenance &&
+        (instances == NULL || entry->n_outages[MSK_OUTAGE_IS_DOWN] > 0)) {
+        entry->is_urgent = true;
+    }
+}
+
+/* An evacuation names the instances of its host, and a storage report those that hang.
+ * Returns: (transfer container) (nullable) their uuids; NULL if nothing has named them yet. */
+static GPtrArray *
+name_from_outages(const MskHistoryBuilder *self, const MskHostRecord *host)
+{
+    bool is_alive = msk_host_is_alive(host);
+    const MskHistoryEntry *entry = g_hash_table_lookup(
+        is_alive ? self->storage_entries : self->host_entries, host->host->uuid);
+
+    if (entry == NULL || !(is_alive || entry->is_listed)) {
+        return NULL;
+    }
+    GPtrArray *uuids = g_ptr_array_new();
+
+    for (unsigned i = 0; i < entry->outages->len; i++) {
+        const MskOutage *outage = g_ptr_array_index(entry->outages, i);
+
+        if (!outage->has_successor && outage->state != MSK_OUTAGE_IS_BACK &&
+            outage->state != MSK_OUTAGE_IS_DROPPED) {
+            g_ptr_array_add(uuids, outage->uuid);
+        }
+    }
+    return uuids;
+}
+
+/* `watch` lists a host only once a minute, and sees its instances leave in the events. */
+void
+msk_history_count_stranded(MskHistoryBuilder *self, const MskHistory *history)
+{
+    for (unsigned i = 0; i < self->overview.troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(self->overview.troubled, i);
+        const MskHistoryEntry *entry = g_hash_table_lookup(self->host_entries, host->host->uuid);
+        g_autoptr(GPtrArray) running = msk_instances_to_run(
+            msk_host_strands_instances(host) ? list_instances(self, history, host->host->name)
+                                             : NULL);
+
+        for (unsigned k = running != NULL && !msk_host_is_alive(host) ? running->len : 0; k > 0;
+             k--) {
+            const MskOutage *last = g_hash_table_lookup(self->outages, running->pdata[k - 1]);
+
+            if (last != NULL && last->entry == entry &&
+                ((last->state == MSK_OUTAGE_IS_BACK && last->target != NULL) ||
+                 last->state == MSK_OUTAGE_IS_DROPPED)) {
+                g_ptr_array_remove_index_fast(running, k - 1);
+            }
+        }
+        if (running == NULL && history->counts_outages) {
+            running = name_from_outages(self, host);
+        }
+        msk_down_list_add_host(history->down, host, running);
+    }
+}

@@ -1,0 +1,591 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "operate/views/forecast.h"
+
+#include "base/error.h"
+#include "base/host_name.h"
+#include "base/text.h"
+#include "checks/host_advice.h"
+#include "engine/core/host_backend.h"
+#include "engine/plan/lapses.h"
+#include "program/find.h"
+
+#include <string.h>
+
+void
+msk_forecast_view_clear(MskForecastView *self)
+{
+    msk_host_overview_clear(&self->hosts);
+    g_clear_pointer(&self->failed, g_ptr_array_unref);
+    g_clear_pointer(&self->segments, g_ptr_array_unref);
+    msk_history_free(self->engines);
+    g_clear_pointer(&self->silent, g_hash_table_unref);
+    g_clear_pointer(&self->sources, g_hash_table_unref);
+    g_clear_pointer(&self->lapses, g_ptr_array_unref);
+    g_clear_pointer(&self->down, msk_down_list_free);
+    msk_findings_basis_clear(&self->basis);
+    g_clear_pointer(&self->notes, g_ptr_array_unref);
+    g_clear_pointer(&self->verdicts, g_array_unref);
+    g_clear_pointer(&self->survey, msk_survey_free);
+    g_clear_pointer(&self->opened, msk_operator_context_free);
+}
+
+/* ---- reading ----------------------------------------------------------------------------- */
+
+/* Nova's "forbidden", or an option that masakari-api lacks, is no fault of a route's caller. */
+static bool
+backend_failed(const MskViewQuery *query, GError **error)
+{
+    if (!query->is_command_line && error != NULL) {
+        (*error)->domain = MSK_ERROR;
+        (*error)->code = MSK_ERROR_UNAVAILABLE;
+        g_prefix_error(error, "masakari-api cannot query the instances: ");
+    }
+    return false;
+}
+
+static bool
+load_hosts(MskForecastView *self, const MskViewQuery *query, MskSurveyScope scope, GError **error)
+{
+    MskStore *store = query->store;
+
+    self->ignores_lapses = query->ignores_lapses;
+    self->survey = msk_survey_new(scope);
+    self->silent = g_hash_table_new(NULL, NULL);
+    self->sources = g_hash_table_new(NULL, NULL);
+    self->lapses = g_ptr_array_new();
+    self->down = msk_down_list_new();
+    self->engines = msk_history_new();
+    self->notes = g_ptr_array_new_with_free_func(g_free);
+    self->opened = msk_operator_context_new(query->config, store, NULL, error);
+    if (self->opened == NULL) {
+        return backend_failed(query, error);
+    }
+    return msk_history_read_engines(self->engines, store, error) &&
+           msk_survey_load_hosts(self->survey, &self->opened->context, error) == MSK_STORE_DONE &&
+           msk_store_host_overview(store, &self->hosts, error) == MSK_STORE_DONE &&
+           msk_findings_basis_read(&self->basis, store, error);
+}
+
+static bool
+read_cloud(MskForecastView *self, const MskViewQuery *query, GError **error)
+{
+    const MskRecoveryContext *context = &self->opened->context;
+    g_autoptr(GPtrArray) records = NULL;
+
+    if (!msk_survey_read(self->survey, context, error)) {
+        return backend_failed(query, error);
+    }
+    if ((!self->ignores_lapses && !msk_survey_load_lapses(self->survey, context, error)) ||
+        msk_store_down_and_crashed(context->store, &records, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    msk_down_list_add_records(self->down, records);
+    for (unsigned i = 0; i < self->hosts.troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(self->hosts.troubled, i);
+        g_autoptr(GPtrArray) running =
+            msk_instances_to_run(msk_survey_host(self->survey, host->host->name)->instances);
+
+        msk_down_list_add_host(self->down, host, running);
+    }
+    return true;
+}
+
+/* A record on a host that the instance has left says nothing about it on a host that lives.
+ * Returns: (nullable) */
+static const MskDownInstance *
+find_down(const MskForecastView *self, const MskVerdict *verdict)
+{
+    const MskDownInstance *down = msk_down_list_find(self->down, verdict->instance->uuid);
+
+    return down != NULL && (verdict->source->is_dead ||
+                            g_strcmp0(down->host_uuid, verdict->source->uuid) == 0)
+               ? down
+               : NULL;
+}
+
+/* Returns: (nullable) the record of the instance's host, unless that is at rest. */
+static const MskHostRecord *
+find_troubled(const MskForecastView *self, const MskVerdict *verdict)
+{
+    for (unsigned i = 0; i < self->hosts.troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(self->hosts.troubled, i);
+
+        if (g_strcmp0(host->host->uuid, verdict->source->uuid) == 0) {
+            return host;
+        }
+    }
+    return NULL;
+}
+
+static bool
+may_be_down(const MskForecastView *self, const MskVerdict *verdict)
+{
+    return verdict->instance->should_run && self->opened->context.host_backend->has_services &&
+           msk_host_lacks_heartbeat(verdict->source, find_troubled(self, verdict));
+}
+
+static void
+add_note(MskForecastView *self, const char *text)
+{
+    g_ptr_array_add(self->notes, g_strdup(text));
+}
+
+static bool
+concerns_source(const MskForecastView *self, const MskFinding *finding)
+{
+    GHashTableIter iter;
+    void *key = NULL;
+
+    if (finding->host != NULL) {
+        return g_hash_table_contains(self->sources,
+                                     g_hash_table_lookup(self->survey->by_name, finding->host));
+    }
+    g_hash_table_iter_init(&iter, self->sources);
+    while (g_hash_table_iter_next(&iter, &key, NULL)) {
+        const MskTarget *host = key;
+
+        if (msk_finding_concerns(finding, host->name, host->segment_name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* @with_crashes: the output is also about restarts. */
+static void
+choose_lapses(MskForecastView *self, bool with_crashes)
+{
+    for (unsigned i = 0; i < self->survey->findings->len; i++) {
+        MskFinding *finding = g_ptr_array_index(self->survey->findings, i);
+
+        if (finding->lapse != MSK_LAPSE_NONE &&
+            (with_crashes || finding->lapse != MSK_LAPSE_CRASH_UNSEEN) &&
+            concerns_source(self, finding)) {
+            g_ptr_array_add(self->lapses, finding);
+        }
+    }
+}
+
+static bool
+is_verified(const MskForecastView *self, const MskTarget *host)
+{
+    return host->uuid != NULL && g_hash_table_contains(self->basis.verified, host->uuid);
+}
+
+static unsigned
+count_unverified(const MskForecastView *self)
+{
+    GHashTableIter iter;
+    void *key = NULL;
+    unsigned n = 0;
+
+    g_hash_table_iter_init(&iter, self->sources);
+    while (g_hash_table_iter_next(&iter, &key, NULL)) {
+        n += ((const MskTarget *) key)->uuid != NULL && !is_verified(self, key) ? 1 : 0;
+    }
+    return n;
+}
+
+/* What the verdicts cannot say. */
+static void
+add_notes(MskForecastView *self)
+{
+    MskHostSettings settings =
+        msk_engine_settings_host(&self->opened->settings, NULL, g_get_real_time());
+    g_autofree char *unverified = msk_not_verified_text(count_unverified(self));
+
+    for (unsigned i = 0; i < self->survey->gaps->len; i++) {
+        g_ptr_array_add(self->notes, g_strconcat("The forecast does not know ",
+                                                 self->survey->gaps->pdata[i], NULL));
+    }
+    if (self->hosts.pauses->len > 0) {
+        g_ptr_array_add(self->notes, g_strdup("A pause holds the recovery of hosts until it ends; "
+                                              "see 'masakari-status pauses'."));
+    }
+    if (settings.dry_run || settings.disarmed != NULL) {
+        g_ptr_array_add(self->notes,
+                        g_strdup_printf("No host is recovered now, because of [host_failure] %s.",
+                                        settings.dry_run ? "dry_run" : settings.disarmed));
+    }
+    if (self->survey->cloud.has_scheduler) {
+        add_note(self, "Nova's scheduler chooses the hosts. The forecast does not see its cells, "
+                       "its custom filters, or what images and ports ask for.");
+    } else if (*settings.shared_paths == '\0') {
+        add_note(self, "The forecast assumes that all hosts see all disks. To have that checked, "
+                       "set [host_failure] shared_storage_paths.");
+    }
+    if (unverified != NULL) {
+        add_note(self, unverified);
+    }
+    if (self->ignores_lapses) {
+        add_note(self, "The forecast assumes that an engine runs, that nothing holds a recovery, "
+                       "and that no finding is open.");
+    } else if (self->engines->n_engines == 0) {
+        add_note(self, "To see what would come back once an engine runs, add --ignore-lapses.");
+    } else if (!self->basis.are_current) {
+        add_note(self, MSK_NO_CHECKS_TEXT);
+    }
+}
+
+static bool
+is_excluded(const MskVerdict *verdict)
+{
+    return msk_reason_type(verdict->reason)->cause == MSK_CAUSE_EXCLUSION;
+}
+
+/* The API takes no notification of a host that is in no segment, or is not to be recovered. */
+static bool
+is_restart_wanted(const MskVerdict *verdict)
+{
+    MskReason obstacle = verdict->source->obstacle;
+
+    return verdict->instance->is_restarted &&
+           (obstacle == MSK_REASON_NONE || obstacle == MSK_REASON_NO_FENCE_DEVICE);
+}
+
+static MskFate
+protection_of(const MskVerdict *verdict)
+{
+    return msk_verdict_protection(*verdict, verdict->instance->is_restarted).fate;
+}
+
+/* @is_of_present: an instance that is down is then not counted as protected, or as anything else.
+ */
+static void
+count_fates(MskForecastView *self, bool is_of_present)
+{
+    for (unsigned i = 0; i < self->verdicts->len; i++) {
+        const MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
+
+        if (is_of_present && find_down(self, verdict) != NULL) {
+            self->n_down_now++;
+        } else {
+            bool is_in_doubt = is_of_present && may_be_down(self, verdict);
+            MskFate fate = is_of_present ? protection_of(verdict) : verdict->fate;
+
+            if (is_in_doubt) {
+                g_hash_table_add(self->silent, (void *) (uintptr_t) verdict->source); /* a key */
+            }
+            self->n_fates[is_in_doubt && fate == MSK_FATE_RECOVERED ? MSK_FATE_UNCERTAIN : fate]++;
+            self->n_crash_unseen += fate != verdict->fate ? 1 : 0;
+            self->n_excluded += is_excluded(verdict) ? 1 : 0;
+        }
+    }
+}
+
+static bool
+loses_disk(const MskVerdict *verdict)
+{
+    return verdict->fate != MSK_FATE_STAYS && verdict->instance->disk_loss != MSK_DISK_KEPT;
+}
+
+static bool
+is_restarted(const MskVerdict *verdict)
+{
+    return is_restart_wanted(verdict) && verdict->source->restart_lapse == MSK_REASON_NONE;
+}
+
+/* A verdict with a lapse still has the target that the instance would have had. */
+const char *
+msk_verdict_target_name(const MskVerdict *verdict)
+{
+    return verdict->target != NULL && verdict->fate != MSK_FATE_STAYS ? verdict->target->name
+                                                                      : NULL;
+}
+
+static bool
+is_restarted_after_crash(const MskVerdict *verdict)
+{
+    return is_restarted(verdict) && !verdict->instance->is_transient;
+}
+
+static bool
+is_restarted_after_hang(const MskVerdict *verdict)
+{
+    return is_restarted(verdict) && verdict->instance->restart_obstacle == MSK_REASON_NONE;
+}
+
+const char *
+msk_verdict_restart_answer(const MskVerdict *verdict)
+{
+    if (!is_restarted_after_crash(verdict) ||
+        verdict->instance->restart_obstacle == MSK_REASON_NEVER_RAN) {
+        return "no";
+    }
+    return is_restarted_after_hang(verdict) ? "yes" : "uncertain";
+}
+
+const char *
+msk_forecast_view_wanted(const MskForecastView *self, const MskVerdict *verdict)
+{
+    if (verdict->instance->should_run || find_down(self, verdict) != NULL) {
+        return "running";
+    }
+    return verdict->instance->error == MSK_IN_ERROR ? "error" : "stopped";
+}
+
+const char *
+msk_instance_shown_name(const MskInstance *instance)
+{
+    return instance->name != NULL && *instance->name != '\0' ? instance->name : instance->uuid;
+}
+
+char *
+msk_forecast_view_why(const MskForecastView *self, const MskVerdict *verdict)
+{
+    const MskDownInstance *down = find_down(self, verdict);
+    MskReason restart_lapse = verdict->source->restart_lapse;
+    g_autofree char *reason = msk_verdict_text(verdict);
+    GString *text = g_string_new(reason);
+
+    if (self->survey->scope == MSK_SURVEY_ALL && is_restart_wanted(verdict) &&
+        restart_lapse != MSK_REASON_NONE && restart_lapse != verdict->reason) {
+        g_string_append_printf(text, "%s%s", text->len > 0 ? "; " : "",
+                               msk_reason_type(restart_lapse)->text);
+    }
+    if (is_restarted(verdict) && verdict->instance->restart_obstacle == MSK_REASON_VTPM_SECRET) {
+        g_string_append_printf(text, "%sit is not stopped if it hangs: %s",
+                               text->len > 0 ? "; " : "",
+                               msk_reason_type(MSK_REASON_VTPM_SECRET)->text);
+    }
+    if (is_restarted(verdict) && verdict->instance->is_transient) {
+        g_string_append_printf(
+            text, "%sits domain is transient and vanishes if it crashes; use 'virsh define'",
+            text->len > 0 ? "; " : "");
+    }
+    if (loses_disk(verdict)) {
+        g_string_append_printf(text, "%sits local disk is lost unless the hosts share it",
+                               text->len > 0 ? "; " : "");
+    }
+    if (down != NULL) {
+        g_string_append_printf(text, "%sDOWN NOW: %s", text->len > 0 ? "; " : "", down->text);
+    } else if (may_be_down(self, verdict)) {
+        g_string_append_printf(text, "%sMAY BE DOWN: its host has no heartbeat in Nova",
+                               text->len > 0 ? "; " : "");
+    }
+    return g_string_free(text, FALSE);
+}
+
+/* ---- as JSON ----------------------------------------------------------------------------- */
+
+static json_t *
+describe_verdict(const MskForecastView *self, const MskVerdict *verdict)
+{
+    const MskDownInstance *down = find_down(self, verdict);
+    const MskInstance *instance = verdict->instance;
+    bool has_reason = verdict->reason != MSK_REASON_NONE;
+    g_autofree char *text = has_reason ? msk_verdict_text(verdict) : NULL;
+    g_autofree char *why = msk_forecast_view_why(self, verdict);
+
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:s, s:b, s:I, s:b, s:b, s:s, s:o, s:s?, s:o, s:b, s:s?, s:o, s:b, "
+        "s:b, s:b, s:o, s:o}",
+        "uuid", msk_json_text(instance->uuid), "name", msk_json_text(instance->name), "host",
+        msk_json_text(verdict->source->name), "segment",
+        msk_json_text(verdict->source->segment_name), "wanted", msk_forecast_view_wanted(self, verdict),
+        "marked", instance->is_marked, "priority", (json_int_t) instance->priority,
+        "restarted_after_crash", is_restarted_after_crash(verdict), "restarted_after_hang",
+        is_restarted_after_hang(verdict), "outcome", msk_fate_name(verdict->fate), "target",
+        msk_json_text(msk_verdict_target_name(verdict)), "reason",
+        has_reason ? msk_reason_type(verdict->reason)->name : NULL, "text", msk_json_text(text),
+        "local_disk", instance->disk_loss != MSK_DISK_KEPT, "down",
+        down != NULL ? msk_down_kind_name(down->kind) : NULL, "down_text",
+        msk_json_text(down != NULL ? down->text : NULL), "no_heartbeat", may_be_down(self, verdict),
+        "protected",
+        down == NULL && !may_be_down(self, verdict) && protection_of(verdict) == MSK_FATE_RECOVERED,
+        "verified", is_verified(self, verdict->source), "project", msk_json_text(instance->project), "why", msk_json_text(*why != '\0' ? why : NULL));
+}
+
+static json_t *
+describe_forecast(const MskForecastView *self)
+{
+    json_t *instances = json_array();
+    json_t *notes = json_array();
+
+    for (unsigned i = 0; i < self->verdicts->len; i++) {
+        msk_json_push(instances,
+                      describe_verdict(self, &g_array_index(self->verdicts, MskVerdict, i)));
+    }
+    for (unsigned i = 0; i < self->notes->len; i++) {
+        msk_json_push(notes, msk_json_text(self->notes->pdata[i]));
+    }
+    return json_pack("{s:o, s:o, s:o, s:b}", "instances", instances, "notes", notes, "findings",
+                     msk_open_findings_json(self->lapses), "findings_current",
+                     self->basis.are_current);
+}
+
+json_t *
+msk_forecast_view_json(const MskForecastView *self)
+{
+    json_t *root = describe_forecast(self);
+
+    if (self->segments == NULL) {
+        return root;
+    }
+    json_t *list = json_array();
+
+    for (unsigned i = 0; i < self->segments->len; i++) {
+        const MskSegmentForecast *segment = g_ptr_array_index(self->segments, i);
+
+        msk_json_push(list, json_pack("{s:o, s:i, s:i, s:b}", "name", msk_json_text(segment->name),
+                                      "hosts", segment->hosts->len, "tolerated_failures",
+                                      segment->n_tolerated, "lapse", segment->has_lapse));
+    }
+    msk_json_put(root, "segments", list);
+    msk_json_put(root, "instances_down",
+                               json_integer(msk_down_list_count(self->down)));
+    msk_json_put(root, "instances_left_down", json_integer(self->n_left));
+    msk_json_put(root, "engines", json_integer(self->engines->n_engines));
+    return root;
+}
+
+/* ---- what-if ----------------------------------------------------------------------------- */
+
+/* Returns: (transfer container) (nullable) (element-type MskTarget) */
+static GPtrArray *
+fail_hosts(MskSurvey *survey, const GPtrArray *names, GError **error)
+{
+    g_autoptr(GPtrArray) known = g_ptr_array_new();
+    g_autoptr(GPtrArray) hosts = g_ptr_array_new();
+
+    for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
+        g_ptr_array_add(known, ((MskTarget *) g_ptr_array_index(survey->cloud.hosts, i))->name);
+    }
+    for (unsigned i = 0; i < names->len; i++) {
+        const char *typed = g_ptr_array_index(names, i);
+        const char *name = g_hash_table_contains(survey->by_name, typed)
+                               ? typed
+                               : msk_host_name_find(known, typed);
+
+        if (name == NULL) {
+            g_autofree char *shown = msk_printable(typed);
+
+            g_set_error(error, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE,
+                        "what-if: no segment has a host '%s', so none of its instances would be "
+                        "recovered; masakari-status hosts --all lists the hosts",
+                        shown);
+            return NULL;
+        }
+        MskTarget *host = msk_survey_host(survey, name);
+
+        host->is_failed = true;
+        if (!g_ptr_array_find(hosts, host, NULL)) {
+            g_ptr_array_add(hosts, host);
+        }
+    }
+    return g_steal_pointer(&hosts);
+}
+
+/* Hosts that have really failed compete for the room, but are not shown. */
+static void
+plan_failure(MskForecastView *self, GPtrArray *hosts)
+{
+    g_autoptr(GArray) all = msk_survey_plan(self->survey);
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        g_hash_table_add(self->sources, g_ptr_array_index(hosts, i));
+    }
+    self->verdicts = g_array_new(FALSE, FALSE, sizeof(MskVerdict));
+    for (unsigned i = 0; i < all->len; i++) {
+        MskVerdict *verdict = &g_array_index(all, MskVerdict, i);
+
+        if (g_hash_table_contains(self->sources, verdict->source)) {
+            msk_verdict_apply_lapse(verdict);
+            g_array_append_vals(self->verdicts, verdict, 1);
+        }
+    }
+    if (self->verdicts->len < all->len) {
+        add_note(self, "Instances of hosts that have failed already compete for the room.");
+    }
+}
+
+bool
+msk_forecast_view_read_what_if(const MskViewQuery *query, MskForecastView *self, GError **error)
+{
+    if (query->hosts == NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "what-if needs at least one host");
+        return false;
+    }
+    if (!load_hosts(self, query, MSK_SURVEY_FAILED, error) ||
+        (self->failed = fail_hosts(self->survey, query->hosts, error)) == NULL ||
+        !read_cloud(self, query, error)) {
+        return false;
+    }
+    plan_failure(self, self->failed);
+    count_fates(self, false);
+    choose_lapses(self, false);
+    add_notes(self);
+    return true;
+}
+
+json_t *
+msk_view_what_if(const MskViewQuery *query, GError **error)
+{
+    g_auto(MskForecastView) self = {0};
+
+    return msk_forecast_view_read_what_if(query, &self, error) ? msk_forecast_view_json(&self) : NULL;
+}
+
+/* ---- instances --------------------------------------------------------------------------- */
+
+static int
+compare_names(const void *a, const void *b)
+{
+    const MskVerdict *left = a;
+    const MskVerdict *right = b;
+
+    return left->source != right->source
+               ? strverscmp(left->source->name, right->source->name)
+               : strverscmp(msk_instance_shown_name(left->instance), msk_instance_shown_name(right->instance));
+}
+
+/* @host, @segment: (nullable) */
+static void
+choose_shown(MskForecastView *self, const MskHost *host, const MskSegment *segment, bool only_unprotected)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < self->verdicts->len; i++) {
+        MskVerdict verdict = g_array_index(self->verdicts, MskVerdict, i);
+
+        if ((host != NULL && g_strcmp0(verdict.source->uuid, host->uuid) != 0) ||
+            (segment != NULL && g_strcmp0(verdict.source->segment_uuid, segment->uuid) != 0)) {
+            continue;
+        }
+        g_hash_table_add(self->sources, (void *) (uintptr_t) verdict.source); /* a key */
+        if (!only_unprotected || protection_of(&verdict) != MSK_FATE_RECOVERED ||
+            find_down(self, &verdict) != NULL || may_be_down(self, &verdict)) {
+            g_array_index(self->verdicts, MskVerdict, n++) = verdict;
+        }
+    }
+    g_array_set_size(self->verdicts, n);
+    g_array_sort(self->verdicts, compare_names);
+}
+
+bool
+msk_forecast_view_read_instances(const MskViewQuery *query, MskForecastView *self, GError **error)
+{
+    g_autoptr(MskHost) host = NULL;
+    g_autoptr(MskSegment) segment = NULL;
+
+    if (!msk_view_find_place(query, &host, &segment, error) ||
+        !load_hosts(self, query, MSK_SURVEY_ALL, error) || !read_cloud(self, query, error) ||
+        !msk_history_count_left(query->store, &self->n_left, error)) {
+        return false;
+    }
+    self->verdicts = msk_forecast_each_host(&self->survey->cloud);
+    self->segments = msk_forecast_segments(&self->survey->cloud, self->verdicts);
+    count_fates(self, true);
+    choose_shown(self, host, segment, query->unprotected);
+    choose_lapses(self, true);
+    add_notes(self);
+    return true;
+}
+
+json_t *
+msk_view_instances(const MskViewQuery *query, GError **error)
+{
+    g_auto(MskForecastView) self = {0};
+
+    return msk_forecast_view_read_instances(query, &self, error) ? msk_forecast_view_json(&self) : NULL;
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* hosts: each host with its state, what it waits for, and what would help. */
+
+#include "engine/plan/survey.h"
+#include "operate/views/down_now.h"
+#include "operate/views/findings.h"
+#include "operate/views/protection.h"
+#include "program/instance_names.h"
+#include "store/records/host_states.h"
+
+typedef struct {
+    MskHostOverview overview;
+    GPtrArray *hosts;     /* MskHostRecord, the troubled ones first */
+    GPtrArray *instances; /* for the first of them: a GPtrArray of its MskInstance, or NULL */
+    GHashTable *down;     /* a host's uuid to a GPtrArray of its MskInstanceRecord */
+    GPtrArray *findings;  /* MskFinding: all; the next two point into it */
+    GHashTable *of_host;  /* a host's name to a GPtrArray of those that name it */
+    GPtrArray *general;   /* the others, if they concern the chosen hosts */
+    MskFindingsBasis basis;
+    MskInstanceNames *names;
+    MskSurvey *survey; /* of Nova's services; without hosts if they are not known */
+    unsigned counts[MSK_N_HOST_STATES];
+    MskProtectionView protection;
+    MskHistory *history; /* (nullable) of the last day */
+    MskDownNow down_now;
+    bool is_chosen;  /* the query names hosts or a segment */
+    unsigned n_left; /* see msk_history_count_left() */
+    unsigned n_shown; /* by a text, which sums up the healthy hosts of a large cloud */
+    unsigned n_engines;
+    char *failure; /* (nullable) why instances are not known */
+} MskHostsView;
+
+/** msk_hosts_view_read: @self: (out) zeroed before; clear it also after a failure. */
+bool msk_hosts_view_read(const MskViewQuery *query, MskHostsView *self, GError **error);
+void msk_hosts_view_clear(MskHostsView *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHostsView, msk_hosts_view_clear)
+
+/** msk_hosts_view_instances: Returns: (nullable) (element-type MskInstance) of the host at @i. */
+const GPtrArray *msk_hosts_view_instances(const MskHostsView *self, unsigned i);
+/** msk_hosts_view_findings: Returns: (element-type MskFinding) those that name the host, the gravest first. */
+const GPtrArray *msk_hosts_view_findings(const MskHostsView *self, const MskHostRecord *status);
+bool msk_hosts_view_lacks_heartbeat(const MskHostsView *self, const MskHostRecord *status);
+bool msk_hosts_view_is_verified(const MskHostsView *self, const MskHostRecord *status);
+
+const char *msk_host_segment_name(const MskHostRecord *status);

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* outages: the failures of a period, or the one of a notification, with their instances. */
+
+#include "operate/history/history.h"
+#include "operate/views/view.h"
+#include "program/instance_names.h"
+
+typedef struct {
+    MskHistory *history; /* its entries and outages are those that the query asks for */
+    MskInstanceNames *names;
+    int64_t since_us; /* 0: it is about one notification */
+    int64_t until_us;
+    int64_t now_us;
+    unsigned n_without_project; /* outages that a query for a project may have missed */
+    char *nothing; /* what is said if it has no entry */
+} MskReport;
+
+/** msk_report_read: @ret: (out) zeroed before; clear it also after a failure.
+ *  @error: also %MSK_ERROR_NOT_FOUND for a notification. */
+bool msk_report_read(const MskViewQuery *query, MskReport *ret, GError **error);
+void msk_report_clear(MskReport *self);
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskReport, msk_report_clear)
+
+/** msk_report_title: Returns: (transfer full) printable; "Host cmp1 failed". */
+char *msk_report_title(const MskHistoryEntry *entry, MskInstanceNames *names);
+/** msk_report_duration: Returns: 0 if the end of the outage is not known. */
+int64_t msk_report_duration(const MskReport *self, const MskOutage *outage);

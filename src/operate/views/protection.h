@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* protection: the engine's stored forecast, with the pauses and findings that hold now. It reads
+ * only the database. */
+
+#include "operate/views/view.h"
+#include "store/records/host_record.h"
+#include "store/records/stored_forecast.h"
+
+typedef struct {
+    unsigned n_protected;
+    unsigned n_uncertain;
+    unsigned n_unprotected;
+    unsigned n_excluded;
+} MskProtection;
+
+/** msk_protection_of: @has_lapse: the host's instances would not be evacuated. @has_restart_lapse:
+ *  they would not be restarted after a crash. Pure. */
+MskProtection msk_protection_of(const MskHostCounts *counts, bool has_lapse, bool has_restart_lapse);
+unsigned msk_protection_total(const MskProtection *self);
+/** msk_protection_json: @self: (nullable) */
+json_t *msk_protection_json(const MskProtection *self);
+
+typedef struct {
+    MskStoredForecast *forecast; /* without hosts if it is too old */
+    GHashTable *of_host;         /* a uuid of @forecast to its MskProtection, unless it has failed */
+} MskProtectionView;
+
+/** msk_protection_view_read: @hosts: (element-type MskHostRecord) @ret: (out) zeroed before; clear
+ *  it also after a failure. */
+bool msk_protection_view_read(const MskViewQuery *query, const GPtrArray *hosts,
+                              MskProtectionView *ret, GError **error);
+void msk_protection_view_clear(MskProtectionView *self);

@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The first screen: is anything down, what needs an operator, and what is protected. It reads only
+ * the database, and its cost grows with the number of hosts and not of instances. */
+
+#include "engine/host/liveness.h"
+#include "operate/views/needs.h"
+#include "operate/views/pauses.h"
+#include "operate/views/work.h"
+#include "store/tables/segment_rows.h"
+
+#include <string.h>
+
+/* ---- what is down ------------------------------------------------------------------------ */
+
+/* Returns: (transfer full) a host's uuid to the number of its instances that are down. */
+static GHashTable *
+count_down_by_host(const MskDownList *down)
+{
+    GHashTable *counts = g_hash_table_new(g_str_hash, g_str_equal);
+    GHashTableIter iter;
+    void *value = NULL;
+
+    g_hash_table_iter_init(&iter, down->instances);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        char *uuid = (char *) (uintptr_t) ((const MskDownInstance *) value)->host_uuid; /* a key */
+
+        g_hash_table_insert(counts, uuid, GUINT_TO_POINTER(GPOINTER_TO_UINT(g_hash_table_lookup(counts, uuid)) + 1));
+    }
+    return counts;
+}
+
+/* Nothing names the instances of a missing host until its evacuation begins. The last forecast says
+ * about how many there are, and that a drained host has none. */
+static json_t *
+describe_down(const MskHostsView *view)
+{
+    MskHistoryTotals totals = msk_history_totals(view->history);
+    MskDownNow down = msk_down_now_of(&totals);
+    unsigned n_estimated = 0;
+
+    for (unsigned i = 0; i < view->history->entries->len; i++) {
+        const MskHistoryEntry *entry = g_ptr_array_index(view->history->entries, i);
+        const MskHostCounts *counts = g_hash_table_lookup(view->protection.forecast->hosts, entry->host_uuid);
+
+        if (entry->host_state == MSK_ENTRY_HOST_FAILED && entry->is_host_missing && !entry->is_listed && counts != NULL) {
+            n_estimated += counts->n[MSK_COUNT_RUNNING];
+            down.n_unlisted -= down.n_unlisted > 0 && entry->may_be_planned && counts->n[MSK_COUNT_RUNNING] == 0;
+        }
+    }
+    g_autofree char *text = msk_down_now_text(down);
+
+    return json_pack("{s:i, s:i, s:i, s:i, s:i, s:s}", "instances", down.n_instances, "hosts_not_counted",
+                     down.n_unlisted, "estimated", n_estimated, "hosts_silent", down.n_silent, "left_down", down.n_left, "text", text);
+}
+
+/* ---- what is protected ------------------------------------------------------------------- */
+
+typedef struct {
+    MskProtection sum;
+    unsigned n_unknown;    /* living hosts that the forecast lacks */
+    unsigned n_unverified; /* hosts with instances, and without check-ins */
+} Cover;
+
+static void
+add_protection(MskProtection *sum, const MskProtection *one)
+{
+    if (one != NULL) {
+        sum->n_protected += one->n_protected;
+        sum->n_uncertain += one->n_uncertain;
+        sum->n_unprotected += one->n_unprotected;
+        sum->n_excluded += one->n_excluded;
+    }
+}
+
+static Cover
+sum_up_protection(const MskHostsView *view)
+{
+    GHashTable *of_host = view->protection.of_host;
+    Cover cover = {0};
+
+    for (unsigned i = 0; i < view->hosts->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(view->hosts, i);
+        const MskProtection *one = g_hash_table_lookup(of_host, record->host->uuid);
+
+        add_protection(&cover.sum, one);
+        cover.n_unknown += one == NULL && record->state == MSK_HOST_IN_SERVICE && msk_host_is_alive(record) && !record->wish.maintenance;
+        cover.n_unverified += one != NULL && one->n_protected > 0 && !msk_hosts_view_is_verified(view, record);
+    }
+    add_protection(&cover.sum, g_hash_table_lookup(of_host, MSK_IN_NO_SEGMENT));
+    return cover;
+}
+
+/* @text: (out) Returns: (static) the state. Only "protected" may be shown as green. */
+static const char *
+judge_protection(const MskHostsView *view, const Cover *cover, GString *text)
+{
+    const MskProtection *sum = &cover->sum;
+    unsigned n = msk_protection_total(sum) - sum->n_excluded;
+
+    if (view->n_engines == 0 || view->hosts->len == 0) {
+        g_string_append(text, view->n_engines == 0 ? "Nothing is protected: no masakari-engine is running."
+                                                   : "Nothing is protected: no segment has a host.");
+        return "unprotected";
+    }
+    if (!view->basis.are_current || g_hash_table_size(view->protection.of_host) == 0) {
+        g_string_append(text, view->basis.are_current ? "Not known: the engine has no forecast for the hosts in service yet."
+                                                      : "Not known: no engine runs the checks; see [checks] interval.");
+        return "unknown";
+    }
+    g_string_append_printf(text, "%u of %u instance%s protected.", sum->n_protected, n, n == 1 ? " is" : "s are");
+    if (sum->n_excluded > 0) {
+        g_string_append_printf(text, " %u more %s excluded.", sum->n_excluded, sum->n_excluded == 1 ? "is" : "are");
+    }
+    if (cover->n_unknown > 0) {
+        g_string_append_printf(text, " The instances of %u host%s are not known.", cover->n_unknown, cover->n_unknown == 1 ? "" : "s");
+    }
+    if (cover->n_unverified > 0) {
+        g_string_append_printf(text, " %u host%s not verified by a monitor's check-in.", cover->n_unverified,
+                               cover->n_unverified == 1 ? " is" : "s are");
+    }
+    if (sum->n_protected < n) {
+        return sum->n_protected + sum->n_uncertain == 0 ? "unprotected" : "partial";
+    }
+    return cover->n_unknown + cover->n_unverified > 0 ? "not_verified" : "protected";
+}
+
+static json_t *
+describe_protection(const MskHostsView *view)
+{
+    Cover cover = sum_up_protection(view);
+    g_autoptr(GString) text = g_string_new(NULL);
+    json_t *object = msk_protection_json(&cover.sum);
+
+    msk_json_put(object, "state", json_string(judge_protection(view, &cover, text)));
+    msk_json_put(object, "text", json_string(text->str));
+    msk_json_put(object, "hosts_not_verified", json_integer(cover.n_unverified));
+    msk_json_put(object, "hosts_not_known", json_integer(cover.n_unknown));
+    msk_json_put(object, "time", msk_json_time(view->protection.forecast->made_at.wall_us));
+    return object;
+}
+
+/* ---- the hosts --------------------------------------------------------------------------- */
+
+/* Returns: (static) (nullable) of its gravest finding that is not acknowledged. */
+static const char *
+gravest_level(const GPtrArray *findings)
+{
+    for (unsigned i = 0; i < findings->len; i++) {
+        const MskFinding *finding = g_ptr_array_index(findings, i);
+
+        if (finding->acknowledged_by == NULL) {
+            return msk_finding_level_name(finding->level);
+        }
+    }
+    return NULL;
+}
+
+static json_t *
+describe_host(const MskHostsView *view, const MskHostRecord *record, const MskNeeds *needs, GHashTable *down)
+{
+    const MskHost *host = record->host;
+    const MskProtection *one = g_hash_table_lookup(view->protection.of_host, host->uuid);
+    g_autofree char *failure_id = msk_host_failure_id(record);
+
+    return json_pack("{s:o, s:s, s:b, s:b, s:b, s:b, s:s?, s:s?, s:i, s:o?, s:o?, s:o?}", "name", msk_json_text(host->name),
+                     "state", msk_host_state_name(msk_host_record_shown_state(record)), "reserved", host->reserved,
+                     "missing", !msk_host_is_alive(record), "verified", msk_hosts_view_is_verified(view, record),
+                     "needs_operator", g_hash_table_contains(needs->hosts, host->name), "finding",
+                     gravest_level(msk_hosts_view_findings(view, record)), "failure_id", failure_id, "down",
+                     GPOINTER_TO_UINT(g_hash_table_lookup(down, host->uuid)), "instances",
+                     one != NULL ? json_integer(msk_protection_total(one)) : NULL, "protected",
+                     one != NULL ? json_integer(one->n_protected) : NULL, "unprotected",
+                     one != NULL ? json_integer(one->n_unprotected) : NULL);
+}
+
+static int
+compare_names(const void *a, const void *b)
+{
+    return strverscmp((*(MskHostRecord *const *) a)->host->name, (*(MskHostRecord *const *) b)->host->name);
+}
+
+static json_t *
+describe_segments(const MskHostsView *view, const GPtrArray *segments, const MskNeeds *needs)
+{
+    g_autoptr(GHashTable) down = count_down_by_host(view->history->down);
+    g_autoptr(GHashTable) lists = g_hash_table_new(g_str_hash, g_str_equal);
+    g_autoptr(GPtrArray) hosts = g_ptr_array_new();
+    json_t *all = json_array();
+
+    for (unsigned i = 0; i < segments->len; i++) {
+        const MskSegment *segment = g_ptr_array_index(segments, i);
+        json_t *list = json_array();
+
+        g_hash_table_insert(lists, segment->uuid, list);
+        msk_json_push(all, json_pack("{s:o, s:b, s:b, s:o, s:o}", "name", msk_json_text(segment->name), "enabled",
+                                     segment->enabled, "paused", msk_pause_find(view->overview.pauses, segment->uuid) != NULL,
+                                     "recovery_method", msk_json_text(segment->recovery_method), "hosts", list));
+    }
+    g_ptr_array_extend(hosts, view->hosts, NULL, NULL);
+    g_ptr_array_sort(hosts, compare_names);
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(hosts, i);
+        json_t *list = g_hash_table_lookup(lists, record->host->failover_segment_id);
+
+        if (list != NULL) { /* unless its segment was removed meanwhile */
+            msk_json_push(list, describe_host(view, record, needs, down));
+        }
+    }
+    return all;
+}
+
+/* ---- the view ---------------------------------------------------------------------------- */
+
+static json_t *
+count_findings(const GPtrArray *findings)
+{
+    unsigned n[MSK_FINDING_CRITICAL + 1] = {0};
+    unsigned n_acknowledged = 0;
+
+    for (unsigned i = 0; i < findings->len; i++) {
+        const MskFinding *finding = g_ptr_array_index(findings, i);
+
+        if (finding->acknowledged_by != NULL) {
+            n_acknowledged++;
+        } else {
+            n[finding->level]++;
+        }
+    }
+    return json_pack("{s:i, s:i, s:i, s:i}", "critical", n[MSK_FINDING_CRITICAL], "problem", n[MSK_FINDING_PROBLEM],
+                     "warning", n[MSK_FINDING_WARNING], "acknowledged", n_acknowledged);
+}
+
+json_t *
+msk_view_summary(const MskViewQuery *query, GError **error)
+{
+    const MskViewQuery stored = {.config = query->config, .store = query->store};
+    const MskPage by_name = {.sorts = &(MskSort){.key = "name"}, .n_sorts = 1, .limit = -1};
+    int64_t now_us = g_get_real_time();
+    g_auto(MskHostsView) view = {0};
+    g_auto(MskFindingsView) findings = {0};
+    g_autoptr(GPtrArray) segments = NULL;
+
+    if (!msk_hosts_view_read(&stored, &view, error) || !msk_findings_view_read(&stored, &findings, error) ||
+        msk_store_segment_list(query->store, &MSK_SEGMENT_FILTER_ANY, &by_name, &segments, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    g_auto(MskNeeds) needs = msk_needs_find(&view, findings.findings);
+    MskHistoryTotals totals = msk_history_totals(view.history);
+    json_t *states = json_object();
+    json_t *work = json_array();
+
+    for (MskHostState state = 0; state < MSK_N_HOST_STATES; state++) {
+        msk_json_put(states, msk_host_state_name(state), json_integer(view.counts[state]));
+    }
+    for (unsigned i = 0; i < view.overview.work->len; i++) {
+        msk_json_push(work, msk_view_work_json(g_ptr_array_index(view.overview.work, i)));
+    }
+    return json_pack("{s:o, s:s, s:i, s:b, s:o, s:O, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:i}", "time", msk_json_time(now_us),
+                     "backend", msk_config_string(query->config, "DEFAULT", "compute_driver"), "engines", view.n_engines,
+                     "findings_current", view.basis.are_current, "down", describe_down(&view), "needs", needs.list,
+                     "needs_total", needs.n, "protection", describe_protection(&view), "findings",
+                     count_findings(findings.findings), "states", states, "segments", describe_segments(&view, segments, &needs),
+                     "pauses", msk_pauses_json(view.overview.pauses), "work", work, "recoveries",
+                     totals.n_results[MSK_ENTRY_NEEDS_OPERATOR] + totals.n_results[MSK_ENTRY_OPEN]);
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* query: the options of a command as the query of its view. */
+
+#include "operate/views/view.h"
+#include "program/command.h"
+
+/** msk_status_query: also opens the store, and silences the log, as the commands show what fails.
+ *  @ret: (out) zeroed before; clear it also after a failure. */
+bool msk_status_query(MskCommandCall *call, MskViewQuery *ret, GError **error);
+
+/** msk_status_query_with: the same, and each argument is a value of the parameter @name. */
+bool msk_status_query_with(MskCommandCall *call, const char *name, MskViewQuery *ret, GError **error);

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* masakari-status summary: the console's first screen, as text. */
+
+#include "base/wrap.h"
+#include "status/common/commands.h"
+#include "status/common/output.h"
+#include "status/common/query.h"
+
+#define WIDTH     100
+#define MAX_SHOWN 10 /* needs */
+
+static void
+add_need(GString *out, const json_t *need)
+{
+    g_autofree char *level = g_ascii_strup(msk_text_at(need, "level"), -1);
+    g_autofree char *title = msk_printable(msk_text_at(need, "title"));
+    g_autofree char *command = msk_printable(msk_text_at(need, "command"));
+
+    g_string_append_printf(out, "\n%s %s\n", level, title);
+    msk_append_detail(out, "why", msk_text_at(need, "text"));
+    msk_append_detail(out, "to do", msk_text_at(need, "advice"));
+    if (command != NULL) {
+        g_string_append_printf(out, "               %s\n", command); /* never wrapped */
+    }
+}
+
+static void
+add_states(GString *out, json_t *states)
+{
+    const char *separator = "Hosts: ";
+    const char *name = NULL;
+    json_t *count = NULL;
+
+    json_object_foreach(states, name, count)
+    {
+        if (json_integer_value(count) > 0) {
+            g_string_append_printf(out, "%s%u %s", separator, msk_number_at(states, name), name);
+            separator = ", ";
+        }
+    }
+    g_string_append(out, *separator == ',' ? ".\n" : "");
+}
+
+static void
+add_summary(GString *out, const json_t *root)
+{
+    const json_t *needs = json_object_get(root, "needs");
+    unsigned n_needs = msk_number_at(root, "needs_total");
+
+    msk_append_wrapped(out, "", WIDTH, msk_text_at(json_object_get(root, "down"), "text"));
+    msk_append_wrapped(out, "", WIDTH, msk_text_at(json_object_get(root, "protection"), "text"));
+    add_states(out, json_object_get(root, "states"));
+    if (json_array_size(json_object_get(root, "pauses")) > 0) {
+        g_string_append(out, "PAUSED: a pause holds the recovery; see 'masakari-status pauses'.\n");
+    }
+    if (json_array_size(json_object_get(root, "work")) > 0) {
+        g_string_append(out, "Planned work is under way; see 'masakari-status work'.\n");
+    }
+    if (n_needs == 0) {
+        g_string_append(out, "Nothing needs you.\n");
+    }
+    for (size_t i = 0; i < MIN(n_needs, MAX_SHOWN); i++) {
+        add_need(out, json_array_get(needs, i));
+    }
+    if (n_needs > MAX_SHOWN) {
+        g_string_append_printf(out, "\n%u more need you; see 'masakari-status hosts' and 'masakari-status findings'.\n",
+                               n_needs - MAX_SHOWN);
+    }
+}
+
+bool
+msk_status_summary(MskCommandCall *call, GError **error)
+{
+    g_auto(MskViewQuery) query = {0};
+    g_autoptr(MskJson) root = msk_status_query(call, &query, error) ? msk_view_summary(&query, error) : NULL;
+    g_autoptr(GString) out = g_string_new(NULL);
+
+    if (root == NULL || msk_command_flag(call, "--json")) {
+        return msk_print_json(g_steal_pointer(&root), error);
+    }
+    add_summary(out, root);
+    return msk_print(out->str, error);
+}

@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* masakari-status what-if and instances: what the planner says about hosts that have not failed. */
+
+#include "base/wrap.h"
+#include "operate/views/forecast.h"
+#include "status/common/commands.h"
+#include "status/common/open_findings.h"
+#include "status/common/output.h"
+#include "status/common/query.h"
+
+#define WIDTH 100
+
+enum { NOT_ALL_COME_BACK = 1 };
+
+static const char *const answers[] = {
+    [MSK_FATE_RECOVERED] = "yes", [MSK_FATE_UNCERTAIN] = "uncertain", [MSK_FATE_STAYS] = "no"};
+
+/* A table without rows below its heading is left out. */
+static void
+add_table(GString *out, const MskTable *table)
+{
+    g_string_append_c(out, '\n');
+    if (!msk_table_append(table, "", out)) {
+        g_string_truncate(out, out->len - 1);
+    }
+}
+
+static void
+add_paragraphs(GString *out, const GPtrArray *notes)
+{
+    for (unsigned i = 0; i < notes->len; i++) {
+        g_autofree char *line = msk_printable(g_ptr_array_index(notes, i));
+
+        g_string_append_c(out, '\n');
+        msk_append_wrapped(out, "", WIDTH, line);
+    }
+}
+
+static void
+add_lapses(GString *out, const MskForecastView *self)
+{
+    if (self->lapses->len > 0) {
+        g_string_append(out, "\nThese findings break the protection:\n");
+        msk_open_findings_append(out, self->lapses);
+    }
+}
+
+static void
+add_counts(GString *out, const MskForecastView *self, const char *recovered, const char *stay)
+{
+    const unsigned *n = self->n_fates;
+    unsigned n_all =
+        n[MSK_FATE_RECOVERED] + n[MSK_FATE_UNCERTAIN] + n[MSK_FATE_STAYS] + self->n_down_now;
+
+    g_string_append_printf(out, "%u of %u instance%s %s", n[MSK_FATE_RECOVERED], n_all,
+                           n_all == 1 ? "" : "s", recovered);
+    if (n[MSK_FATE_UNCERTAIN] > 0) {
+        g_string_append_printf(out, ", %u uncertain", n[MSK_FATE_UNCERTAIN]);
+    }
+    if (n[MSK_FATE_STAYS] > self->n_excluded) {
+        g_string_append_printf(out, ", %u %s", n[MSK_FATE_STAYS] - self->n_excluded, stay);
+    }
+    if (self->n_excluded > 0) {
+        g_string_append_printf(out, ", %u excluded", self->n_excluded);
+    }
+    g_string_append(out, ".\n");
+}
+
+static void
+add_failure(GString *out, const MskForecastView *self)
+{
+    const GPtrArray *hosts = self->failed;
+    g_autofree char *first = msk_printable(((const MskTarget *) hosts->pdata[0])->name);
+    g_auto(MskTable) table = {.n_columns = 6};
+
+    if (hosts->len == 1) {
+        g_string_append_printf(out, "If %s fails: ", first);
+    } else {
+        g_string_append_printf(out, "If these %u hosts fail: ", hosts->len);
+    }
+    add_counts(out, self, "would come back", "would stay down");
+    msk_table_add_row(&table,
+                      (const char *[]){"INSTANCE", "HOST", "WANTED", "COMES BACK", "ON", "WHY"});
+    for (unsigned i = 0; i < self->verdicts->len; i++) {
+        const MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
+        g_autofree char *name = msk_quoted(msk_instance_shown_name(verdict->instance));
+        g_autofree char *why = msk_forecast_view_why(self, verdict);
+
+        msk_table_add_row(&table,
+                          (const char *[]){name, verdict->source->name, msk_forecast_view_wanted(self, verdict),
+                                           answers[verdict->fate], msk_verdict_target_name(verdict), why});
+    }
+    add_table(out, &table);
+    add_lapses(out, self);
+    add_paragraphs(out, self->notes);
+}
+
+static void
+add_instances(GString *out, const MskForecastView *self)
+{
+    const GPtrArray *segments = self->segments;
+    g_autofree char *down =
+        msk_down_now_text((MskDownNow){.n_instances = msk_down_list_count(self->down),
+                                       .n_silent = g_hash_table_size(self->silent)});
+    g_autofree char *engines = msk_no_engine_text(self->engines);
+    g_autofree char *left = msk_left_down_text(self->n_left);
+    g_auto(MskTable) table = {.n_columns = 6};
+
+    g_string_append_printf(out, "%s ", down);
+    add_counts(out, self,
+               self->n_crash_unseen > 0 ? "protected" : "protected against a host failure",
+               "unprotected");
+    msk_append_wrapped(out, "", WIDTH, left != NULL ? left : "");
+    if (engines != NULL) {
+        msk_append_wrapped(out, "", WIDTH, engines);
+    }
+    for (unsigned i = 0; i < segments->len; i++) {
+        const MskSegmentForecast *segment = g_ptr_array_index(segments, i);
+        g_autofree char *name = msk_quoted(segment->name);
+
+        g_string_append_printf(
+            out, "Segment %s %s the failure of %u of its %u hosts%s.\n", name,
+            segment->has_lapse ? "is not fully protected now; it has room for" : "tolerates",
+            segment->n_tolerated, segment->hosts->len,
+            segment->awaits_room ? ", as instances of a failed host still need one" : "");
+    }
+    msk_table_add_row(
+        &table, (const char *[]){"INSTANCE", "HOST", "WANTED", "RESTARTED", "EVACUATED", "WHY"});
+    for (unsigned i = 0; i < self->verdicts->len; i++) {
+        const MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
+        g_autofree char *name = msk_quoted(msk_instance_shown_name(verdict->instance));
+        g_autofree char *why = msk_forecast_view_why(self, verdict);
+
+        msk_table_add_row(&table,
+                          (const char *[]){name, verdict->source->name, msk_forecast_view_wanted(self, verdict),
+                                           msk_verdict_restart_answer(verdict), answers[verdict->fate], why});
+    }
+    add_table(out, &table);
+    add_lapses(out, self);
+    add_paragraphs(out, self->notes);
+}
+
+static bool
+print_forecast(const MskCommandCall *call, const MskForecastView *self, GError **error)
+{
+    g_autoptr(GString) out = g_string_new(NULL);
+
+    if (msk_command_flag(call, "--json")) {
+        msk_json_append(out, msk_forecast_view_json(self));
+    } else if (self->failed != NULL) {
+        add_failure(out, self);
+    } else {
+        add_instances(out, self);
+    }
+    return msk_print(out->str, error);
+}
+
+bool
+msk_status_what_if(MskCommandCall *call, GError **error)
+{
+    g_auto(MskViewQuery) query = {0};
+    g_auto(MskForecastView) self = {0};
+
+    if (!msk_status_query_with(call, "host", &query, error) ||
+        !msk_forecast_view_read_what_if(&query, &self, error)) {
+        return false;
+    }
+    if (self.n_fates[MSK_FATE_RECOVERED] + self.n_excluded < self.verdicts->len) {
+        call->exit_status = NOT_ALL_COME_BACK;
+    }
+    return print_forecast(call, &self, error);
+}
+
+bool
+msk_status_instances(MskCommandCall *call, GError **error)
+{
+    g_auto(MskViewQuery) query = {0};
+    g_auto(MskForecastView) self = {0};
+
+    return msk_status_query(call, &query, error) &&
+           msk_forecast_view_read_instances(&query, &self, error) && print_forecast(call, &self, error);
+}

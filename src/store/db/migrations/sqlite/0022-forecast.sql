@@ -1,0 +1,8 @@
+-- SPDX-License-Identifier: Apache-2.0
+-- Not recorded, adds masakari_c_forecast
+-- One row, so that replacing it holds the write lock for one statement only.
+CREATE TABLE masakari_c_forecast (
+    id INTEGER NOT NULL PRIMARY KEY,
+    made_at BIGINT NOT NULL,
+    hosts TEXT NOT NULL
+);
