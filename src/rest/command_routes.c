@@ -64,8 +64,8 @@ check_member(const Command *command, const char *name, const json_t *value, GErr
 
         for (size_t i = 0; i < MAX_KEYS && command->keys[i].name != NULL; i++) {
             if (!g_str_equal(command->keys[i].name, "reason")) {
- g_string_append_printf(known, ", %s", command->keys[i].name);
-}
+                g_string_append_printf(known, ", %s", command->keys[i].name);
+            }
         }
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
                     "the body has the unknown key %s; this route takes: %s", quoted, known->str);
@@ -215,14 +215,21 @@ post_command(MskRestCall *call, GError **error)
 static json_t *
 get_command(MskRestCall *call, GError **error)
 {
-    return set_status(call, msk_delegated_answer(call->store, call->api->ids[0], error));
+    json_t *answer = set_status(call, msk_delegated_answer(call->store, call->api->ids[0], error));
+
+    call->has_changed =
+        g_strcmp0(json_string_value(json_object_get(answer, "result")), "pending") != 0;
+    return answer;
 }
 
 /* ---- the table --------------------------------------------------------------------------- */
 
 #define POST(path, rule, ...)                                                                      \
     {                                                                                              \
-        "POST", path, "masakari_c:" rule, post_command, &(const Command) { .name = __VA_ARGS__ }   \
+        "POST", path, "masakari_c:" rule, post_command, &(const Command)                           \
+        {                                                                                          \
+            .name = __VA_ARGS__                                                                    \
+        }                                                                                          \
     }
 
 /* clang-format off */

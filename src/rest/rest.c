@@ -138,9 +138,11 @@ serve_route(MskApiCall *api, void *data)
     } else if (error != NULL) {
         msk_rest_fault_error(api, error);
     }
-    if (api->response->status < 300 && g_str_equal(api->http->method, "GET")) {
-        api->is_routine = true; /* consoles poll */
-    } else if (api->response->status < 300) {
+    bool has_worked = api->response->status < 300;
+    bool only_reads = has_worked && g_str_equal(call.route->method, "GET");
+
+    api->is_routine = only_reads; /* consoles poll */
+    if (has_worked && (!only_reads || call.has_changed)) {
         msk_view_cache_drop(self->views);
     }
     msk_http_response_add_header(api->response, "Cache-Control", "no-store");

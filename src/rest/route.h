@@ -37,7 +37,8 @@ struct MskRestCall {
     MskStore *store;
     MskViewCache *views;
     const MskRestRoute *const *tables; /* all routes; NULL-terminated */
-    unsigned status; /* of an answer that the handler returns; 200 unless it sets another */
+    bool has_changed; /* set by a GET that reports a change, as each POST is taken to */
+    unsigned status;  /* of an answer that the handler returns; 200 unless it sets another */
 };
 
 extern const MskRestRoute msk_rest_view_routes[];

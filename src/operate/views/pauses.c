@@ -11,9 +11,11 @@ msk_pauses_json(const GPtrArray *pauses)
     for (unsigned i = 0; i < pauses->len; i++) {
         const MskPause *pause = g_ptr_array_index(pauses, i);
 
-        msk_json_push(all, json_pack("{s:o, s:o, s:o, s:o}", "segment", msk_json_text(pause->segment), "user",
-                     msk_json_text(pause->user), "since", msk_json_time(pause->since_us), "until",
-                     msk_json_time(pause->until_us)));
+        msk_json_push(
+            all,
+            json_pack("{s:o, s:o, s:o, s:o, s:o}", "segment", msk_json_text(pause->segment), "user",
+                      msk_json_text(pause->user), "since", msk_json_time(pause->since_us), "until",
+                      msk_json_time(pause->until_us), "reason", msk_json_text(pause->reason)));
     }
     return all;
 }

@@ -22,13 +22,13 @@ msk_view_work_json(const MskWork *work)
                       "source", msk_json_text(step->source), "target", msk_json_text(step->target),
                       "message", msk_json_text(step->message))); /* needs only memory */
     }
-    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:s, s:o, s:o, s:o}", "id",
+    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "id",
                      msk_json_text(work->uuid), "kind", msk_work_kind_name(work->kind), "host",
                      msk_json_text(work->host), "user", msk_json_text(work->user), "since",
                      msk_json_time(msk_to_wall(work->ordered_at, work->ahead_us).wall_us), "state",
                      msk_work_state_name(work->state), "cancelled_by",
                      msk_json_text(work->cancelled_by), "reason", msk_json_text(work->reason),
-                     "steps", steps);
+                     "user_reason", msk_json_text(work->user_reason), "steps", steps);
 }
 
 GPtrArray *
@@ -74,17 +74,20 @@ msk_view_work_list(const MskViewQuery *query, GError **error)
 
 /* ---- one, with its times ----------------------------------------------------------------- */
 
-/* Returns: (transfer full) (nullable) the events of work on its host since it was ordered, in order. */
+/* Returns: (transfer full) (nullable) the events of work on its host since it was ordered, in
+ * order. */
 static GPtrArray *
 read_events(MskStore *store, const MskWork *work, GError **error)
 {
-    static const MskEventKind kinds[] = {MSK_EVENT_WORK_STEP, MSK_EVENT_WORK_DONE, MSK_EVENT_WORK_ABANDONED};
+    static const MskEventKind kinds[] = {MSK_EVENT_WORK_STEP, MSK_EVENT_WORK_DONE,
+                                         MSK_EVENT_WORK_ABANDONED};
     g_autoptr(GPtrArray) all = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free);
 
     for (size_t i = 0; i < G_N_ELEMENTS(kinds); i++) {
         const MskEventFilter filter = {.host_uuid = work->host_uuid,
                                        .kind = msk_event_type(kinds[i])->name,
-                                       .since_us = msk_to_wall(work->ordered_at, work->ahead_us).wall_us,
+                                       .since_us =
+                                           msk_to_wall(work->ordered_at, work->ahead_us).wall_us,
                                        .limit = MSK_VIEW_MAX_LIMIT};
         GPtrArray *found = NULL;
 
@@ -108,7 +111,8 @@ note_step_time(json_t *steps, const MskEvent *event)
     for (size_t i = 0; i < json_array_size(steps); i++) {
         json_t *step = json_array_get(steps, i);
 
-        if (g_strcmp0(json_string_value(json_object_get(step, "instance")), msk_event_get(event, "instance")) != 0) {
+        if (g_strcmp0(json_string_value(json_object_get(step, "instance")),
+                      msk_event_get(event, "instance")) != 0) {
             continue;
         }
         if (is_ongoing && json_is_null(json_object_get(step, "began_at"))) {
@@ -130,7 +134,9 @@ add_times(json_t *object, const MskWork *work, const GPtrArray *events)
         msk_json_put(json_array_get(steps, i), "began_at", json_null());
         msk_json_put(json_array_get(steps, i), "ended_at", json_null());
     }
-    for (unsigned i = 0; i < events->len && (end_us == 0 || ((const MskEvent *) events->pdata[i])->at_us == end_us); i++) {
+    for (unsigned i = 0;
+         i < events->len && (end_us == 0 || ((const MskEvent *) events->pdata[i])->at_us == end_us);
+         i++) {
         const MskEvent *event = g_ptr_array_index(events, i);
 
         if (g_strcmp0(msk_event_get(event, "work"), title) != 0) {
@@ -152,11 +158,13 @@ msk_view_work(const MskViewQuery *query, GError **error)
     MskStoreResult result = g_uuid_string_is_valid(query->work)
                                 ? msk_store_work(query->store, query->work, &work, error)
                                 : MSK_STORE_NOT_FOUND;
-    g_autoptr(GPtrArray) events = result == MSK_STORE_DONE ? read_events(query->store, work, error) : NULL;
+    g_autoptr(GPtrArray) events =
+        result == MSK_STORE_DONE ? read_events(query->store, work, error) : NULL;
 
     if (result == MSK_STORE_NOT_FOUND) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND,
-                    "there is no planned work with the ID '%s'; the list of all work has the IDs", query->work);
+                    "there is no planned work with the ID '%s'; the list of all work has the IDs",
+                    query->work);
     }
     if (events == NULL) {
         return NULL;

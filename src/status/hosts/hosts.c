@@ -138,7 +138,7 @@ add_hosts(GString *out, const MskHostsView *self)
                     !msk_host_state_is_failed(msk_host_record_shown_state(status))
                 ? "  (missing)"
             : msk_hosts_view_lacks_heartbeat(self, status) ? "  (no heartbeat)"
-                                            : "");
+                                                           : "");
         g_autofree char *storage = msk_host_storage_text(status);
 
         if (msk_hosts_view_lacks_heartbeat(self, status)) {
@@ -201,7 +201,7 @@ add_summary(GString *out, const MskHostsView *self)
     for (unsigned i = 0; i < self->overview.pauses->len; i++) {
         const MskPause *pause = g_ptr_array_index(self->overview.pauses, i);
         g_autofree char *scope = msk_pause_scope(pause);
-        g_autofree char *end = msk_pause_end(pause);
+        g_autofree char *end = msk_pause_terms(pause);
         g_autofree char *ago = msk_duration_text(self->overview.wall.wall_us - pause->since_us);
         g_autofree char *text = g_strdup_printf("PAUSED: %s paused the recovery of %s %s ago, %s.",
                                                 pause->user, scope, ago, end);

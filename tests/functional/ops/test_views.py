@@ -1,0 +1,207 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The GET routes below /ops/v1, on one site to which much has happened. kit.product.ops checks each
+answer against the OpenAPI description."""
+import json
+
+import jsonschema
+import pytest
+
+from fakes.nova import ModelNova
+from kit.product.findings import watch
+from kit.product.forecast import run_status
+from kit.product.ops import Ops
+from kit.product.recovery_site import Site
+
+pytestmark = pytest.mark.xdist_group("ops-views")
+
+HOSTS = ("cmp1", "cmp2", "cmp3", "cmp4")
+WEB = "<b>web</b> \u00fc"
+NOWHERE = "a1b2c3d4-0000-4000-8000-000000000000"
+# These follow the clock.
+VOLATILE = {"time", "since", "until", "outage_seconds", "last_contact"}
+
+
+@pytest.fixture(name="site", scope="module")
+def fixture_site():
+    """An instance has crashed on cmp1, cmp2 was evacuated, cmp4 was drained, a host was removed,
+    and cmp3 is missing during a pause."""
+    with ModelNova(hosts=(*HOSTS, "gone")) as nova, Site(nova) as site:
+        services = site.services
+        site.segment_of("auto", *HOSTS, "gone", name="rack 1")
+        services.manage("host", "remove", "gone", "--reason", "sold to the Museum")
+        watch(services, *HOSTS)
+        site.web = nova.boot("cmp1", WEB, project="shop")
+        site.engine()
+        nova.crash(site.web)
+        site.finish(site.report("cmp1", site.web))
+        nova.boot("cmp2", "db", project="shop")
+        nova.boot("cmp2", "mail", project="office")
+        nova.kill_host("cmp2", ago_s=90)
+        site.finish(site.report("cmp2"))
+        nova.boot("cmp4", "batch", project="office")
+        services.manage("host", "drain", "cmp4")
+        services.manage("recovery", "pause", "--segment", "rack 1", "--reason", "switch")
+        nova.boot("cmp3", "cache", project="shop")
+        nova.kill_host("cmp3", ago_s=90)
+        site.report("cmp3")
+        site.ops = Ops(services.rest)
+        site.ops.until("hosts/cmp3", lambda answer: answer["host"]["waits_for"])
+        yield site
+
+
+def steady(value):
+    if isinstance(value, list):
+        return [steady(one) for one in value]
+    if isinstance(value, dict):
+        return {key: bool(one) if key in VOLATILE else steady(one) for key, one in value.items()}
+    return value
+
+
+def test_each_route_is_described_and_each_description_has_a_route(site):
+    operations = site.ops.operations()
+    rules = site.ops.get("caller")["rules"]
+    assert len(operations) > 30
+    for route, operation in operations.items():
+        assert "x-policy" in operation, f"no table has {route}"
+        assert "summary" in operation, f"src/rest/openapi lacks {route}"
+        assert any(status.startswith("2") for status in operation["responses"]), route
+    assert {one["x-policy"] for one in operations.values()} - {None} == set(rules)
+    components = site.ops.description["components"]
+    for schema in components["schemas"].values():
+        jsonschema.Draft202012Validator.check_schema(schema)
+    for reference in json.dumps(site.ops.description).split('"$ref": "#/components/')[1:]:
+        kind, name = reference.partition('"')[0].split("/")
+        assert name in components[kind]
+
+
+def test_each_view_answers_as_described(site):
+    ops = site.ops
+    parts = {"name": "cmp3", "id": ops.get("work")["work"][0]["id"]}
+    parameters = {"/what-if": {"host": "cmp1"}, "/outages": {"events": True}}
+    paths = [path for (_, path), operation in ops.operations().items()
+             if operation.get("tags") == ["views"]]
+    assert len(paths) > 10
+    for path in paths:
+        assert ops.get(path[1:].format(**parts), **parameters.get(path, {})), path
+
+
+@pytest.mark.parametrize("words, target", [
+    ("summary", "summary"),
+    ("hosts", "hosts?live=true"),
+    ("hosts --stored", "hosts"),
+    ("hosts --stored cmp2 cmp3", "hosts?host=cmp2&host=cmp3"),
+    ("segments", "segments"),
+    ("pauses", "pauses"),
+    ("work --host cmp4", "work?host=cmp4"),
+    ("instances --unprotected", "instances?unprotected=true"),
+    ("what-if cmp1 --ignore-lapses", "what-if?host=cmp1&ignore_lapses=true"),
+    ("findings", "findings"),
+    ("monitors --host cmp1", "monitors?host=cmp1"),
+    ("report --events", "outages?events=true&live=true"),
+    ("report --stored --project shop", "outages?project=shop"),
+    ("events --host cmp2 --limit 7", "events?host=cmp2&limit=7&live=true"),
+    ("notifications", "notifications?live=true"),
+])
+def test_a_command_and_its_route_give_the_same_json(site, words, target):
+    printed = json.loads(run_status(site.services, *words.split(), "--json").stdout)
+    answer = site.ops.get(target)
+    for key in "next_marker", "note":
+        answer.pop(key, None)
+    assert steady(answer) == steady({"work": printed} if words.startswith("work") else printed)
+
+
+def test_the_summary_says_what_is_down_and_what_would_help(site):
+    summary = site.ops.get("summary")
+    assert (summary["down"]["instances"], summary["down"]["hosts_not_counted"]) == (0, 1)
+    assert {name: n for name, n in summary["states"].items() if n} == {
+        "in_service": 1, "suspect": 1, "down": 1, "maintenance": 1}
+    assert [(need["level"], need["host"], need["actions"][0]["command"],
+             need["actions"][0]["segment"] or need["actions"][0]["host"])
+            for need in summary["needs"]] == [("problem", "cmp3", "recovery resume", "rack 1"),
+                                              ("warning", "cmp2", "host return", "cmp2")]
+    assert summary["protection"]["state"] == "unknown"
+    segment, = summary["segments"]
+    assert segment["paused"] and summary["pauses"][0]["reason"] == "switch"
+    assert [(host["name"], host["missing"], host["needs_operator"])
+            for host in segment["hosts"]] == [("cmp1", False, False), ("cmp2", True, True),
+                                              ("cmp3", True, True), ("cmp4", False, False)]
+    text = run_status(site.services, "summary").stdout
+    assert "PROBLEM Host cmp3 failed" in text and "recovery resume --segment 'rack 1'" in text
+
+
+def outages(site, **parameters):
+    return {(failure["host"], one["name"], one["project"])
+            for failure in site.ops.get("outages", **parameters)["failures"]
+            for one in failure["instances"]}
+
+
+def test_outages_of_one_tenant(site):
+    shop = {("cmp1", WEB, "shop"), ("cmp2", "db", "shop")}
+    assert outages(site, project="shop") == shop
+    assert outages(site, project="shop", host="cmp2") == {("cmp2", "db", "shop")}
+    assert outages(site, instance=site.web.upper()) == outages(site, instance=WEB) == {
+        ("cmp1", WEB, "shop")}
+    assert outages(site, project="nobody") == set()
+    assert ("cmp3", "cache", "shop") in outages(site, project="shop", live=True)
+    answer = site.ops.get("outages", project="shop", events=True)
+    assert "mail" not in json.dumps(answer)
+    for form in "text", "html":
+        page = run_status(site.services, "report", "--project", "office", "--format", form).stdout
+        assert "mail" in page and "web" not in page.split("</style>")[-1]
+
+
+@pytest.mark.parametrize("path, key", [("hosts", "hosts"), ("monitors", "monitors"),
+                                       ("outages", "failures"), ("instances", "instances"),
+                                       ("events", "events"), ("notifications", "notifications")])
+def test_the_pages_of_a_list_are_the_list(site, path, key):
+    whole = site.ops.get(path, limit=1000)
+    limit = len(whole[key]) // 3 + 1 if path == "events" else 2
+    rows, page = [], {"next_marker": []}
+    while page["next_marker"] is not None:
+        page = site.ops.get(path, limit=limit, marker=page["next_marker"])
+        assert 0 < len(page[key]) <= limit
+        rows += page[key]
+    assert whole["next_marker"] is None and len(rows) > limit
+    if path == "events":
+        rows.sort(key=lambda event: event["id"])
+        whole[key].sort(key=lambda event: event["id"])
+    assert steady(rows) == steady(whole[key])
+
+
+def test_events_name_their_caller_and_outlive_their_host(site):
+    removal, = site.ops.get("events", search="MUSEUM")["events"]
+    assert (removal["kind"], removal["caller"]["door"], removal["caller"]["reason"]) == (
+        "host_removed", "masakari-manage", "sold to the Museum")
+    assert [one["kind"] for one in site.ops.get("events", host="gone")["events"]] == [
+        "host_added", "host_removed"]
+
+
+def test_work_has_its_times(site):
+    work = site.ops.get("work/" + site.ops.get("work")["work"][0]["id"])["work"]
+    assert work["steps"]
+    for step in work["steps"]:
+        assert work["since"] <= step["began_at"] <= step["ended_at"] <= work["ended_at"]
+
+
+@pytest.mark.parametrize("target, status, words", [
+    ("outages?projct=shop", 400, "no parameter 'projct'"),
+    ("outages?project=", 400, "is empty"),
+    ("outages?since=yesterday", 400, "since 'yesterday' is not a time"),
+    ("outages?since=1h&until=2h", 400, "since has to be before until"),
+    (f"outages?notification={NOWHERE}", 404, "no notification"),
+    ("hosts?limit=0", 400, "limit has to be from 1"),
+    ("hosts?marker=x", 400, "not a marker"),
+    ("hosts?live=yes", 400, "true or false"),
+    ("hosts?segment=%ff", 400, "UTF-8"),
+    ("hosts?segment=a%00", 400, "NUL"),
+    ("hosts/cmp%C3%BC", 404, "'cmp\u00fc'"),
+    ("what-if", 400, "at least one host"),
+    ("what-if?host=cmp9", 404, "cmp9"),
+    ("events?kind=boom", 400, "not a kind"),
+    ("notifications?status=good", 400, "not a status"),
+    ("notifications?marker=999999", 400, "marker"),
+    (f"work/{NOWHERE}", 404, "no planned work"),
+])
+def test_bad_input_is_named(site, target, status, words):
+    answered, _, answer = site.ops.call("GET", target)
+    assert answered == status and words in answer["error"]["message"]
