@@ -284,6 +284,18 @@ class Services:
         """Starts masakari-api."""
         return self.start("masakari-api", **kwargs)
 
+    def restart_api(self):
+        """With the present options. Returns when the new API has checked in."""
+        for process in self.started:
+            if process.name == "masakari-api" and process.alive():
+                process.stop()
+        process = self.api()
+        argv = [program("masakari-status"), "--config-file", self.config_file(), "monitors",
+                "--json"]
+        kit_host.wait_until(lambda: any(api["state"] == "ok" for api in json.loads(
+            kit_host.subprocess.check_output(argv))["apis"]), 60, "the API to check in")
+        return process
+
     def engine(self, **kwargs):
         """Starts a masakari-engine."""
         return self.start("masakari-engine", **kwargs)

@@ -37,7 +37,7 @@ def site_of(nova, *hosts, fenced=(), **devices):
 
 
 def with_keystone(site, nova):
-    """From now on the configuration has it; our API runs without."""
+    """From now on the configuration has it; an API that runs already does not."""
     site.services.options["DEFAULT"]["auth_strategy"] = "keystone"
     site.services.options["keystone_authtoken"] = {
         "auth_type": "password", "auth_url": f"{nova.url}/v3", "username": "masakari",
@@ -52,6 +52,8 @@ def test_a_deployment_that_is_ready():
         watch(site.services, "cmp1", "cmp2")
         site.engine()
         with_keystone(site, nova)
+        one(doctor(site.services)[1], "WARNING", "access", "noauth2")
+        site.services.restart_api()
         status, lines = doctor(site.services)
         assert status == 0 and all(line.startswith(("OK ", "SKIPPED ")) for line in lines), lines
         for subject in ("database", "engine", "broker", "Keystone", "Nova", "quorum", "names",
@@ -84,7 +86,7 @@ def test_what_is_wrong_is_told_with_its_remedy():
     assert status == 2
     one(lines, "PROBLEM", "engine", "no engine runs", "remedy: start masakari-engine")
     one(lines, "PROBLEM", "quorum", "remedy: start the other hosts")
-    one(lines, "WARNING", "Keystone", "noauth2")
+    one(lines, "WARNING", "access", "noauth2")
     one(lines, "PROBLEM", "names", "host cmp2 is called cmp2.example.org by Nova",
         f"remedy: openstack segment host update --name cmp2.example.org {site.segment} ")
     one(lines, "PROBLEM", "names", "no nova-compute on a host gone")

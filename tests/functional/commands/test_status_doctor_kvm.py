@@ -99,11 +99,13 @@ def test_the_hosts_together():
         one(lines, "WARNING", "redundancy", "the database has 1 node and stops when host h1 fails")
         one(lines, "WARNING", "disks", "UEFI variables", "efi (/var/lib/libvirt/qemu/nvram/efi.fd)")
         one(lines, "SKIPPED", "hosts", "not checked", "doctor --only host")
-        one(lines, "OK", "Keystone", "only on this machine")
+        one(lines, "WARNING", "access", "every user of its machine", "auth_strategy = token")
 
         services.options["DEFAULT"]["host"] = "control"
         site.engine()
         watch(services, "h1", "h2")
+        services.use_tokens()
+        services.restart_api()
         status, lines = doctor(services, "--shared-storage")
         one(lines, "OK", "redundancy", "an engine survives")
         assert status == 0, lines
@@ -135,5 +137,5 @@ def test_a_machine_that_is_one_of_the_hosts(host):
         host.run([program("masakari-manage"), "--config-file", config, *command.split()])
     _, lines = on_host(host, "--config-file", config, "doctor")
     one(lines, "PROBLEM", "libvirt-guests", "ON_BOOT=start")
-    one(lines, "WARNING", "Keystone", "masakari_api_listen = 127.0.0.1")
+    one(lines, "WARNING", "access", "auth_strategy = token")
     assert "h3" not in one(lines, "WARNING", "TLS", "plain TCP", "h2", "h4")

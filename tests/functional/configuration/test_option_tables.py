@@ -124,7 +124,9 @@ def test_choices_are_the_same(project):
     mine = ours(project)
     for key, option in recorded(project).items():
         if "choices" in option and mine[key]["choices"]:
-            assert mine[key]["choices"] == option["choices"], key
+            added = ["token"] if key == ("DEFAULT", "auth_strategy") else []
+            assert [one for one in mine[key]["choices"] if one not in added] == \
+                option["choices"], key
 
 
 @pytest.mark.parametrize("project", PROJECTS)

@@ -81,7 +81,8 @@ def test_all_check_in_say_what_they_cannot_see_and_say_that_they_stop(it):
     it.options["host"] = {"monitoring_driver": "consul"}
     it.options["consul"] = {"agent_storage": "127.0.0.1:1"}
     started = [it.services.start(f"masakari-{name}", monitor=True) for name in MONITORS]
-    wanted = {**dict.fromkeys(MONITORS, ["blind"]), "processmonitor": ["limited"], "api": []}
+    wanted = {**dict.fromkeys(MONITORS, ["blind"]), "processmonitor": ["limited"],
+              "api": ["open_locally"]}
     wait_until(lambda: {kind: problems(one) for kind, one in stored(it).items()} == wanted, 60,
                "the problems of all monitors")
     assert rows(it, "SELECT count(*) FROM masakari_c_monitors m JOIN hosts h"
