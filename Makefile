@@ -15,7 +15,7 @@ STAGE      := check
 
 .DEFAULT_GOAL := help
 .PHONY: help help-all deps all demo quick check check-full stages lint bench bench-peer \
-        bench-release bench-scale docs docs-site dist image role install clean
+        bench-console bench-release bench-scale docs docs-site dist image role install clean
 
 # $(call list,MARK): the targets whose rule has a comment that begins with MARK.
 list = sed -n 's/^\([a-z-]*\):.* $(1) \(.*\)/\1|\2/p' Makefile | \
@@ -87,6 +87,12 @@ bench-scale: ### measure what ten times the hosts and history cost, on SQLite an
 	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
 	@ninja -C $(BUILD) $(addprefix src/cmd/masakari-,api engine manage status)
 	@MSK_BUILD="$(abspath $(BUILD))" bench/scale
+
+bench-console: ### measure the console's first screen, and what twenty open consoles cost (about 4 min)
+	@$(PACKAGES) build test
+	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
+	@ninja -C $(BUILD) $(addprefix src/cmd/masakari-,api engine manage status)
+	@MSK_BUILD="$(abspath $(BUILD))" bench/console
 
 bench-release: ### compare latencies and the engine's CPU with the latest release (about 3 min)
 	@$(PACKAGES) build test

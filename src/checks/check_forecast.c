@@ -510,7 +510,9 @@ store_counts(MskCheck *self, const MskCloud *cloud, const GArray *verdicts)
     for (unsigned i = 0; i < cloud->hosts->len; i++) {
         const MskTarget *host = g_ptr_array_index(cloud->hosts, i);
 
-        if (host->uuid != NULL && host->instances != NULL) {
+        /* Nova lists the whole cloud at once, so a host that it knows is empty without a list. */
+        if (host->uuid != NULL &&
+            (host->instances != NULL || (cloud->has_scheduler && !host->is_unlisted))) {
             (void) msk_stored_forecast_host(forecast, host->uuid); /* it may have no verdict */
         }
     }
@@ -518,7 +520,8 @@ store_counts(MskCheck *self, const MskCloud *cloud, const GArray *verdicts)
         const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
         const char *uuid = verdict->source->uuid;
 
-        count_verdict(msk_stored_forecast_host(forecast, uuid != NULL ? uuid : MSK_IN_NO_SEGMENT), verdict);
+        count_verdict(msk_stored_forecast_host(forecast, uuid != NULL ? uuid : MSK_IN_NO_SEGMENT),
+                      verdict);
     }
     /* The check of the database reports a failure. */
     (void) msk_check_read(self, msk_store_forecast_replace(self->run->facts.store, forecast, NULL));

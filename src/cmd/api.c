@@ -284,8 +284,10 @@ static void
 reload(MskProgram *program, const MskConfig *old)
 {
     Api *self = msk_program_data(program);
+    g_autoptr(MskConfig) config = msk_program_config(program);
 
     (void) old; /* the API has no reloadable options of its own */
+    msk_rest_reload(self->rest, config);
     msk_api_reload_policy(self->policy);
     if (self->tls != NULL) {
         msk_api_tls_reload(self->tls);

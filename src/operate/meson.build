@@ -39,3 +39,6 @@ operate_commands = files(
 operate = static_library('operate', operate_views, operate_commands,
   include_directories: inc, dependencies: checks_dep)
 operate_dep = declare_dependency(link_with: operate, dependencies: checks_dep)
+
+test('views', executable('test-views', 'views/test-views.c', dependencies: operate_dep),
+  protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'operate'])

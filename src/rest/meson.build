@@ -22,3 +22,6 @@ openapi_text = custom_target('openapi', input: openapi_parts, output: 'openapi_t
 rest = static_library('rest', rest_sources, console_files, openapi_text,
   include_directories: inc, dependencies: operate_dep)
 rest_dep = declare_dependency(link_with: rest, dependencies: operate_dep)
+
+test('view_cache', executable('test-view_cache', 'test-view_cache.c', dependencies: rest_dep),
+  protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'rest'])

@@ -22,6 +22,7 @@ static const MskRestRoute *const tables[] = {
 };
 
 struct MskRest {
+    GMutex lock; /* guards config */
     MskConfig *config;
     MskStore *store;
     MskViewCache *views;
@@ -118,14 +119,23 @@ admit(MskApiCall *call, const MskRestRoute *route)
            msk_http_request_take_place(call->http);
 }
 
+static MskConfig *
+ref_config(MskRest *self)
+{
+    g_autoptr(GMutexLocker) locker = g_mutex_locker_new(&self->lock);
+
+    return msk_config_ref(self->config);
+}
+
 static void
 serve_route(MskApiCall *api, void *data)
 {
     MskRest *self = data;
     g_autoptr(GError) error = NULL;
+    g_autoptr(MskConfig) config = ref_config(self);
     MskRestCall call = {.api = api,
                         .route = find_route(api),
-                        .config = self->config,
+                        .config = config,
                         .store = self->store,
                         .views = self->views,
                         .tables = tables,
@@ -142,7 +152,7 @@ serve_route(MskApiCall *api, void *data)
     bool only_reads = has_worked && g_str_equal(call.route->method, "GET");
 
     api->is_routine = only_reads; /* consoles poll */
-    if (has_worked && (!only_reads || call.has_changed)) {
+    if (has_worked && call.route->policy != MSK_REST_PUBLIC && (!only_reads || call.has_changed)) {
         msk_view_cache_drop(self->views);
     }
     msk_http_response_add_header(api->response, "Cache-Control", "no-store");
@@ -167,6 +177,7 @@ msk_rest_new(MskConfig *config, GError **error)
         {MSK_CONSOLE_PREFIX, msk_console_serve, NULL},
     };
 
+    g_mutex_init(&self->lock);
     self->config = msk_config_ref(config);
     self->views = msk_view_cache_new();
     self->store = store;
@@ -180,8 +191,19 @@ msk_rest_free(MskRest *self)
     if (self != NULL && msk_view_cache_free(self->views)) {
         msk_config_unref(self->config);
         msk_store_free(self->store);
+        g_mutex_clear(&self->lock);
         g_free(self);
     }
+}
+
+void
+msk_rest_reload(MskRest *self, MskConfig *config)
+{
+    g_mutex_lock(&self->lock);
+    msk_config_unref(self->config);
+    self->config = msk_config_ref(config);
+    g_mutex_unlock(&self->lock);
+    msk_view_cache_drop(self->views);
 }
 
 const MskApiMount *

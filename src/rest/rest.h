@@ -21,5 +21,8 @@ MskRest *msk_rest_new(MskConfig *config, GError **error);
 /** msk_rest_free: @self: (nullable) */
 void msk_rest_free(MskRest *self);
 
+/** msk_rest_reload: the forecasts follow the engine's reloadable options. */
+void msk_rest_reload(MskRest *self, MskConfig *config);
+
 /** msk_rest_mounts: Returns: (owned by @self) for MskApiSettings. */
 const MskApiMount *msk_rest_mounts(const MskRest *self);

@@ -146,6 +146,7 @@ compute(void *data)
     int64_t took_us = msk_now_us() - start_us;
 
     msk_limit_leave(&self->running[result->lane]);
+    msk_config_unref(result->query.config);
     msk_view_query_clear(&result->query);
     g_mutex_lock(&self->lock);
     result->snapshot = snapshot;
@@ -184,6 +185,7 @@ start(MskViewCache *self, const MskViewRequest *request, unsigned *ret_retry_s)
                        .query = *request->query,
                        .list = request->list,
                        .n_users = 1};
+    result->query.config = msk_config_ref(request->query->config);
     *request->query = (MskViewQuery){0};
     g_ptr_array_add(self->results, result);
     self->n_pending[lane]++;

@@ -17,7 +17,7 @@ typedef struct MskViewCache MskViewCache;
 
 MskViewCache *msk_view_cache_new(void);
 /** msk_view_cache_free: no call may be under way. Returns: false if a computation hangs. It still
- *  uses its store and its configuration then, and nothing is freed. */
+ *  uses its store then, and nothing is freed. */
 bool msk_view_cache_free(MskViewCache *self);
 
 /** msk_view_cache_drop: something has changed, so no first page comes from an earlier result. */

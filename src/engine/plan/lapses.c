@@ -97,15 +97,18 @@ read_engines(const MskRecoveryContext *context, bool *ret_is_running, GError **e
 static MskReason
 hold_of(const MskRecoveryContext *context, const MskSegment *segment, const GPtrArray *pauses)
 {
-    MskHostSettings settings =
-        msk_engine_settings_host(context->settings, segment->uuid, g_get_real_time());
-
     if (!segment->enabled) {
         return MSK_REASON_SEGMENT_DISABLED;
     }
     if (msk_pause_find(pauses, segment->uuid) != NULL) {
         return MSK_REASON_PAUSED;
     }
+    if (context->settings == NULL) {
+        return MSK_REASON_NONE;
+    }
+    MskHostSettings settings =
+        msk_engine_settings_host(context->settings, segment->uuid, g_get_real_time());
+
     return settings.disarmed != NULL ? MSK_REASON_DISARMED
            : settings.dry_run        ? MSK_REASON_DRY_RUN
                                      : MSK_REASON_NONE;

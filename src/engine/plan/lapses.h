@@ -28,6 +28,7 @@ void msk_survey_apply_findings(MskSurvey *self, const GPtrArray *findings);
  * msk_survey_load_lapses: reads the stored findings into the survey, and the holds that need no
  * check: a pause, a disabled segment, armed, dry_run, a gate at which a host waits, and that no
  * engine runs. Then it applies them. It can be repeated, and queries only the database.
+ * @context: needs only its store. Without settings, armed and dry_run count by their findings.
  */
 bool msk_survey_load_lapses(MskSurvey *self, const MskRecoveryContext *context, GError **error);
 

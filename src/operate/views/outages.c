@@ -11,40 +11,42 @@
 
 #define DAY_US (INT64_C(86400) * G_USEC_PER_SEC)
 
-static bool
-read_period(const MskViewQuery *query, MskReport *report, GError **error)
-{
-    const char *dashes = msk_view_dashes(query);
-
-    report->until_us = query->until_us != 0 ? query->until_us : report->now_us;
-    report->since_us = query->since_us != 0 ? query->since_us : MAX(report->until_us - DAY_US, 1);
-    if (report->since_us >= report->until_us) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "the period ends before it begins; %ssince has to be before %suntil", dashes, dashes);
-        return false;
-    }
-    /* Without an end, because a monitor's clock may be ahead of this machine's. */
-    return msk_history_read(report->history, query->store, report->since_us, query->until_us, error);
-}
-
-static bool
-check_notification(const MskViewQuery *query, GError **error)
+bool
+msk_report_check_query(const MskViewQuery *query, GError **error)
 {
     const char *uuid = query->notification;
     const char *dashes = msk_view_dashes(query);
 
-    if (query->since_us != 0 || query->until_us != 0) {
+    if (uuid != NULL && (query->since_us != 0 || query->until_us != 0)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
-                    "%snotification cannot be combined with %ssince or %suntil", dashes, dashes, dashes);
+                    "%snotification cannot be combined with %ssince or %suntil", dashes, dashes,
+                    dashes);
         return false;
     }
-    if (!g_uuid_string_is_valid(uuid)) {
+    if (uuid != NULL && !g_uuid_string_is_valid(uuid)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
                     "'%s' is not a notification UUID; 'masakari-status notifications' lists them",
                     uuid);
         return false;
     }
+    if (MAX(query->since_us, 1) >= (query->until_us != 0 ? query->until_us : g_get_real_time())) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "the period ends before it begins; %ssince has to be before %suntil", dashes,
+                    dashes);
+        return false;
+    }
     return true;
+}
+
+static bool
+read_period(const MskViewQuery *query, MskReport *report, GError **error)
+{
+    report->until_us = query->until_us != 0 ? query->until_us : report->now_us;
+    report->since_us = query->since_us != 0 ? query->since_us : MAX(report->until_us - DAY_US, 1);
+
+    /* Without an end, because a monitor's clock may be ahead of this machine's. */
+    return msk_history_read(report->history, query->store, report->since_us, query->until_us,
+                            error);
 }
 
 /* @ret_nothing: (out) (transfer full) what to say if it has no failure. */
@@ -93,7 +95,8 @@ passes(const MskHistoryFilter *filter, const MskOutage *outage, unsigned *n_unkn
         return false;
     }
     if (wanted != NULL && msk_instance_names_project(filter->names, outage->uuid) == NULL) {
-        (void) msk_instance_names_find(filter->names, outage->uuid, outage->entry->host); /* it may be learnt */
+        (void) msk_instance_names_find(filter->names, outage->uuid,
+                                       outage->entry->host); /* it may be learnt */
     }
     const char *project = msk_instance_names_project(filter->names, outage->uuid);
 
@@ -123,8 +126,9 @@ keep_instances(const MskHistoryFilter *filter, MskHistoryEntry *entry, unsigned 
         const MskEvent *event = g_ptr_array_index(entry->events, i - 1);
         const char *uuid = msk_event_get(event, "instance");
 
-        if (uuid != NULL ? !g_ptr_array_find_with_equal_func(entry->outages, uuid, is_of_instance, NULL)
-                         : msk_event_get(event, "instances") != NULL) {
+        if (uuid != NULL
+                ? !g_ptr_array_find_with_equal_func(entry->outages, uuid, is_of_instance, NULL)
+                : msk_event_get(event, "instances") != NULL) {
             g_ptr_array_remove_index(entry->events, i - 1);
         }
     }
@@ -138,7 +142,8 @@ apply_filter(const MskHistoryFilter *filter, MskReport *report)
 
     for (unsigned i = entries->len; i > 0; i--) {
         MskHistoryEntry *entry = g_ptr_array_index(entries, i - 1);
-        bool is_of_host = filter->host_uuid == NULL || g_str_equal(filter->host_uuid, entry->host_uuid);
+        bool is_of_host =
+            filter->host_uuid == NULL || g_str_equal(filter->host_uuid, entry->host_uuid);
 
         if (is_of_host && by_instance) {
             keep_instances(filter, entry, &report->n_without_project);
@@ -156,7 +161,7 @@ msk_report_read(const MskViewQuery *query, MskReport *ret, GError **error)
 
     ret->now_us = g_get_real_time();
     ret->history = msk_history_new();
-    if (!msk_history_filter_read(query, &filter, error)) {
+    if (!msk_report_check_query(query, error) || !msk_history_filter_read(query, &filter, error)) {
         return false;
     }
     ret->history->list_instances = list_instances;
@@ -164,14 +169,15 @@ msk_report_read(const MskViewQuery *query, MskReport *ret, GError **error)
     ret->history->counts_outages = !query->is_live;
     if (query->notification == NULL
             ? !read_period(query, ret, error)
-            : !check_notification(query, error) ||
-                  !read_notification(ret->history, query->store, query->notification, &ret->nothing, error)) {
+            : !read_notification(ret->history, query->store, query->notification, &ret->nothing,
+                                 error)) {
         return false;
     }
     if (ret->nothing == NULL) {
-        ret->nothing = g_strdup(query->host == NULL && query->instance == NULL && query->project == NULL
-                                    ? "No failure is on record for this period."
-                                    : "No failure that matches is on record for this period.");
+        ret->nothing =
+            g_strdup(query->host == NULL && query->instance == NULL && query->project == NULL
+                         ? "No failure is on record for this period."
+                         : "No failure that matches is on record for this period.");
     }
     msk_instance_names_learn(filter.names, ret->history->events);
     apply_filter(&filter, ret);
@@ -236,13 +242,14 @@ describe_outage(const MskReport *self, const MskOutage *outage)
 {
     const char *name = msk_instance_names_find(self->names, outage->uuid, outage->entry->host);
 
-    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "uuid",
-                     msk_json_text(outage->uuid), "name", msk_json_text(name), "result",
-                     msk_outage_state_words(outage->state)->name, "failed_at",
-                     msk_json_time(outage->start_us), "running_at",
-                     msk_json_time(outage->state == MSK_OUTAGE_IS_BACK ? outage->end_us : 0),
-                     "outage_seconds", describe_seconds(msk_report_duration(self, outage)), "moved_to",
-                     msk_json_text(outage->target), "reason", msk_json_text(outage->reason), "project", msk_json_text(msk_instance_names_project(self->names, outage->uuid)));
+    return json_pack(
+        "{s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "uuid", msk_json_text(outage->uuid),
+        "name", msk_json_text(name), "result", msk_outage_state_words(outage->state)->name,
+        "failed_at", msk_json_time(outage->start_us), "running_at",
+        msk_json_time(outage->state == MSK_OUTAGE_IS_BACK ? outage->end_us : 0), "outage_seconds",
+        describe_seconds(msk_report_duration(self, outage)), "moved_to",
+        msk_json_text(outage->target), "reason", msk_json_text(outage->reason), "project",
+        msk_json_text(msk_instance_names_project(self->names, outage->uuid)));
 }
 
 static json_t *
@@ -253,9 +260,11 @@ describe_steps(const MskHistoryEntry *entry)
     for (unsigned i = 0; i < entry->steps->len; i++) {
         const MskHistoryStep *step = g_ptr_array_index(entry->steps, i);
 
-        msk_json_push(steps, json_pack("{s:o, s:o, s:o, s:o, s:b, s:b}", "name", msk_json_text(step->name),
-                                       "note", msk_json_text(step->note), "began_at", msk_json_time(step->start_us),
-                                       "ended_at", msk_json_time(step->end_us), "hold", step->is_hold, "failed", step->has_failed));
+        msk_json_push(steps, json_pack("{s:o, s:o, s:o, s:o, s:b, s:b}", "name",
+                                       msk_json_text(step->name), "note", msk_json_text(step->note),
+                                       "began_at", msk_json_time(step->start_us), "ended_at",
+                                       msk_json_time(step->end_us), "hold", step->is_hold, "failed",
+                                       step->has_failed));
     }
     return steps;
 }
@@ -301,7 +310,8 @@ describe_entry(const MskReport *self, const MskHistoryEntry *entry)
                      msk_json_time(entry->start_us), "ended_at", msk_json_time(entry->end_us),
                      "reason", msk_json_text(entry->waits_for), "advice", entry->advice, "command",
                      msk_json_text(entry->command), "notifications", notifications, "instances",
-                     instances, "title", title, "action", msk_action_json(entry->command, entry->host), "steps", describe_steps(entry));
+                     instances, "title", title, "action",
+                     msk_action_json(entry->command, entry->host), "steps", describe_steps(entry));
 }
 
 json_t *
@@ -324,9 +334,10 @@ msk_view_outages(const MskViewQuery *query, GError **error)
         }
         msk_json_push(failures, failure);
     }
-    return json_pack("{s:o, s:o, s:i, s:i, s:i, s:i, s:i, s:o, s:o}", "since", msk_json_time(self.since_us),
-                     "until", msk_json_time(self.until_us), "engines", self.history->n_engines,
-                     "instances_down", totals.n_down, "hosts_not_counted", totals.n_unlisted,
-                     "instances_left_down", totals.n_left, "outages_without_project", self.n_without_project, "failures", failures, "findings",
-                     msk_open_findings_json(self.history->findings));
+    return json_pack("{s:o, s:o, s:i, s:i, s:i, s:i, s:i, s:o, s:o}", "since",
+                     msk_json_time(self.since_us), "until", msk_json_time(self.until_us), "engines",
+                     self.history->n_engines, "instances_down", totals.n_down, "hosts_not_counted",
+                     totals.n_unlisted, "instances_left_down", totals.n_left,
+                     "outages_without_project", self.n_without_project, "failures", failures,
+                     "findings", msk_open_findings_json(self.history->findings));
 }

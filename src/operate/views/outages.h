@@ -14,8 +14,11 @@ typedef struct {
     int64_t until_us;
     int64_t now_us;
     unsigned n_without_project; /* outages that a query for a project may have missed */
-    char *nothing; /* what is said if it has no entry */
+    char *nothing;              /* what is said if it has no entry */
 } MskReport;
+
+/** msk_report_check_query: what msk_report_read() checks without the store. */
+bool msk_report_check_query(const MskViewQuery *query, GError **error);
 
 /** msk_report_read: @ret: (out) zeroed before; clear it also after a failure.
  *  @error: also %MSK_ERROR_NOT_FOUND for a notification. */

@@ -19,11 +19,11 @@ msk_protection_of(const MskHostCounts *counts, bool has_lapse, bool has_restart_
                                   : has_restart_lapse ? n[MSK_COUNT_UNCERTAIN_RESTARTED]
                                                       : 0;
 
-    return (MskProtection){
-        .n_protected = n[MSK_COUNT_RECOVERED] - n_recovered_lapsed,
-        .n_uncertain = n[MSK_COUNT_UNCERTAIN] - n_uncertain_lapsed,
-        .n_unprotected = n[MSK_COUNT_STAYS] + n_recovered_lapsed + n_uncertain_lapsed,
-        .n_excluded = n[MSK_COUNT_EXCLUDED]};
+    return (MskProtection){.n_protected = n[MSK_COUNT_RECOVERED] - n_recovered_lapsed,
+                           .n_uncertain = n[MSK_COUNT_UNCERTAIN] - n_uncertain_lapsed,
+                           .n_unprotected =
+                               n[MSK_COUNT_STAYS] + n_recovered_lapsed + n_uncertain_lapsed,
+                           .n_excluded = n[MSK_COUNT_EXCLUDED]};
 }
 
 unsigned
@@ -35,22 +35,11 @@ msk_protection_total(const MskProtection *self)
 json_t *
 msk_protection_json(const MskProtection *self)
 {
-    return self == NULL ? json_null()
-                        : json_pack("{s:i, s:i, s:i, s:i, s:i}", "instances", msk_protection_total(self),
-                                    "protected", self->n_protected, "uncertain", self->n_uncertain,
-                                    "unprotected", self->n_unprotected, "excluded", self->n_excluded);
-}
-
-static bool
-read_lapses(const MskViewQuery *query, MskSurvey *survey, GError **error)
-{
-    MskEngineSettings settings;
-    const MskRecoveryContext context = {.store = query->store, .settings = &settings};
-    bool ok = msk_engine_settings_load_options(query->config, &settings, error) &&
-              msk_survey_load_lapses(survey, &context, error);
-
-    msk_engine_settings_clear(&settings);
-    return ok;
+    return self == NULL
+               ? json_null()
+               : json_pack("{s:i, s:i, s:i, s:i, s:i}", "instances", msk_protection_total(self),
+                           "protected", self->n_protected, "uncertain", self->n_uncertain,
+                           "unprotected", self->n_unprotected, "excluded", self->n_excluded);
 }
 
 static void
@@ -88,7 +77,8 @@ msk_protection_view_read(const MskViewQuery *query, const GPtrArray *hosts, MskP
             (void) msk_survey_add_host(survey, record->host, msk_host_record_shown_state(record));
         }
     }
-    if (!read_lapses(query, survey, error)) {
+    /* This program's options need not be the engine's. */
+    if (!msk_survey_load_lapses(survey, &(MskRecoveryContext){.store = query->store}, error)) {
         return false;
     }
     for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {

@@ -6,9 +6,10 @@
 #include <string.h>
 
 bool
-msk_status_query(MskCommandCall *call, MskViewQuery *ret, GError **error)
+msk_status_read_options(MskCommandCall *call, MskViewQuery *ret, GError **error)
 {
-    static const char *const flags[] = {"--all", "--events", "--ignore-lapses", "--unprotected", NULL};
+    static const char *const flags[] = {"--all", "--events", "--ignore-lapses", "--unprotected",
+                                        NULL};
     GHashTableIter iter;
     void *option = NULL;
     void *value = NULL;
@@ -21,13 +22,26 @@ msk_status_query(MskCommandCall *call, MskViewQuery *ret, GError **error)
         g_autofree char *name = g_strdelimit(g_strdup((char *) option + strlen("--")), "-", '_');
 
         if (msk_view_has_parameter(name) &&
-            !msk_view_query_set(ret, name, g_strv_contains(flags, option) ? "true" : value, error)) {
+            !msk_view_query_set(ret, name, g_strv_contains(flags, option) ? "true" : value,
+                                error)) {
             return false;
         }
     }
+    return true;
+}
+
+bool
+msk_status_open(MskCommandCall *call, MskViewQuery *ret, GError **error)
+{
     msk_log_set_level(MSK_LOG_CRITICAL);
     ret->store = msk_command_store(call, error);
     return ret->store != NULL;
+}
+
+bool
+msk_status_query(MskCommandCall *call, MskViewQuery *ret, GError **error)
+{
+    return msk_status_read_options(call, ret, error) && msk_status_open(call, ret, error);
 }
 
 bool

@@ -58,8 +58,11 @@ bool
 msk_status_report(MskCommandCall *call, GError **error)
 {
     g_auto(MskViewQuery) query = {0};
-    g_autofree char *text =
-        msk_status_query(call, &query, error) ? format_report(call, &query, error) : NULL;
+    g_autofree char *text = msk_status_read_options(call, &query, error) &&
+                                    msk_report_check_query(&query, error) &&
+                                    msk_status_open(call, &query, error)
+                                ? format_report(call, &query, error)
+                                : NULL;
 
     return text != NULL && save(text, msk_command_option(call, "--output", NULL), error);
 }

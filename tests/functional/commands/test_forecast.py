@@ -14,6 +14,7 @@ from kit.kvm.placements import guest_known
 from kit.kvm.witness import Witness
 from kit.product.doctor import doctor, one, run_doctor
 from kit.product.forecast import fates, run_status, what_if
+from kit.product.ops import Ops
 from kit.product.recovery_site import OVER, Site
 from kit.services import Rest, free_port
 
@@ -320,6 +321,9 @@ def test_each_reason_on_plain_hosts():
             "cattle": ("stays", "excluded"), "pet": ("stays", "local_disk"),
             "new": ("stays", "local_iso")}
         assert verdicts["db2"]["target"] == "h3"
+        site.restart_api()
+        served = Ops(site.services.rest).get("what-if", host="h1", ignore_lapses=True)
+        assert {row["name"]: row for row in served["instances"]} == verdicts
         _, lines = doctor(site.services)
         one(lines, "WARNING", "protection", "ISO image", "new on h1")
         one(lines, "WARNING", "metadata", "HA_Priority of web")
