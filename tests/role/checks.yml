@@ -30,7 +30,7 @@
         name: os_masakari
         tasks_from: "{{ tasks }}"
         public: true
-      loop: [masakari_variables.yml, masakari_check.yml]
+      loop: "{{ ['masakari_variables.yml', 'masakari_check.yml'] + more_tasks | default([]) }}"
       loop_control:
         loop_var: tasks
 
@@ -44,4 +44,5 @@
         _texts: "{{ query('ansible.builtin.template', *(_names | map('regex_replace', '^(.*)$', templates ~ '/\\1.j2'))) }}"
         _lists:
           services: "{{ _masakari_here }}"
+          policy: "{{ _masakari_policy | dict2items | map(attribute='value') }}"
           packages: "{{ _masakari_engine_packages }}"

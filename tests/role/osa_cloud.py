@@ -142,7 +142,7 @@ class Cloud:
             ["curl", "--silent", "--fail", "--data", json.dumps(arguments),
              f"http://127.0.0.1:8774/test/{what}"]).stdout)["result"]
 
-    def token(self, user="admin", project="admin"):
+    def token(self, user="admin", project="admin", password="admin-secret"):
         """One of Keystone."""
         domain = {"domain": {"id": "default"}}
         said = self.control.run(
@@ -150,7 +150,7 @@ class Cloud:
              "Content-Type: application/json", "--data",
              json.dumps({"auth": {
                  "identity": {"methods": ["password"], "password": {"user": {
-                     "name": user, "password": "admin-secret", **domain}}},
+                     "name": user, "password": password, **domain}}},
                  "scope": {"project": {"name": project, **domain}}}}),
              f"http://{self.control.address}:5000/v3/auth/tokens"]).stdout
         return re.search(r"^X-Subject-Token: (\S+)", said, re.MULTILINE | re.IGNORECASE)[1]

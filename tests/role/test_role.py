@@ -1,17 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """The role os_masakari deploys masakari-c to booted hosts with MariaDB, RabbitMQ and Keystone."""
+import configparser
 import json
 import re
 
 import pytest
 
 from kit.host import wait_until
+from kit.machines import packages
 from role.osa_cloud import CASE_LIMIT
 
 pytestmark = [pytest.mark.xdist_group("role"), CASE_LIMIT]
 CONTROL = ["masakari-api", "masakari-engine"]
 MONITORS = ["masakari-hostmonitor", "masakari-instancemonitor", "masakari-processmonitor"]
-SECRETS = re.compile("5ec4e7-[0-9a-z]+")
+SECRETS = re.compile("5ec4e7-[0-9a-z]+|Mm1-[0-9a-f]+")  # those of the site, and a generated one
 
 
 def active(host, *names):
@@ -25,6 +27,19 @@ def active(host, *names):
     return found
 
 
+def account(host):
+    """User, project and password of the monitors of a host."""
+    conf = configparser.RawConfigParser()
+    conf.read_string(host.read("/etc/masakarimonitors/masakarimonitors.conf"))
+    return [conf["api"][name] for name in ("username", "project_name", "password")]
+
+
+def secrets_of_control_hosts(host):
+    """The files of a host that have one."""
+    return host.run(["grep", "-rlsI", "5ec4e7-", "/etc", "/root", "/var/lib/masakarimonitors"],
+                    check=False).stdout.split()
+
+
 SEGMENT = {"name": "made", "recovery_method": "auto", "service_type": "COMPUTE"}
 STRANGER = {"name": "unknown to Nova", "type": "COMPUTE", "control_attributes": "SSH"}
 REPORT = {"type": "VM", "hostname": "compute1", "generated_time": "2026-01-01T00:00:00",
@@ -33,7 +48,7 @@ REPORT = {"type": "VM", "hostname": "compute1", "generated_time": "2026-01-01T00
 BODIES = {
     "segment": json.dumps({"segment": SEGMENT}), "half": '{"segment": {"name": "made"}}',
     "stranger": json.dumps({"host": STRANGER}), "broken": '{"segment"', "huge": " " * 120000,
-    "report": json.dumps({"notification": REPORT}),
+    "report": json.dumps({"notification": REPORT}), "nothing": "{}",
 }
 # What the API answers: as whom, to what, with which body. {id} is that of what it has made last.
 ANSWERS = """
@@ -63,6 +78,13 @@ ANSWERS = """
 200 admin  GET    /v1/notifications
 200 admin  GET    /v1/notifications/{id}
 400 admin  GET    /v1/notifications/{id}/vmoves
+409 report POST   /v1/notifications       report
+403 report GET    /v1/segments
+403 report POST   /v1/segments            segment
+403 report GET    /v1/notifications
+403 report POST   /ops/v1/recovery/pause  nothing
+403 report GET    /ops/v1/summary
+200 admin  GET    /ops/v1/summary
 """
 
 
@@ -100,7 +122,8 @@ def test_all_four_monitors_check_in(deployed):
 def test_the_api_answers_as_it_must(deployed):
     """Through HAProxy, which speaks TLS on both sides."""
     tokens = {"nobody": None, "forged": "gAAAAA", "admin": deployed.token(),
-              "reader": deployed.token("reader", "service")}
+              "reader": deployed.token("reader", "service"),
+              "report": deployed.token(*account(deployed.site["compute1"]))}
     wrong, made = [], ""
     for line in filter(None, ANSWERS.splitlines()):
         expected, user, method, path, *body = line.split()
@@ -113,6 +136,18 @@ def test_the_api_answers_as_it_must(deployed):
         if status != int(expected):
             wrong.append(f"{line}\n    answered {status}: {said}")
     assert not wrong, "\n".join(wrong)
+
+
+def test_compute_hosts_have_only_an_account_that_reports(deployed):
+    """What the API allows it is among the answers above."""
+    for host in (deployed.site[name] for name in deployed.compute):
+        assert account(host)[:2] == ["masakari-monitors"] * 2
+        assert secrets_of_control_hosts(host) == []
+    assert deployed.control.run(["mariadb", "-N", "keystone", "-e", """
+        SELECT role.name, project.name FROM assignment JOIN local_user ON user_id = actor_id
+        JOIN role ON role.id = role_id JOIN project ON project.id = target_id
+        WHERE local_user.name = 'masakari-monitors'"""]).stdout.split() == [
+            "masakari_monitor", "masakari-monitors"]
 
 
 def test_the_differences_of_a_first_run_show_no_secret(deployed):
@@ -164,3 +199,15 @@ def test_segments_have_the_compute_hosts(deployed):
     out = deployed.control.run(["openstack", "--os-cloud", "default", "segment", "host", "list",
                                 "openstack", "-f", "json"]).stdout
     assert sorted(host["name"] for host in json.loads(out)) == deployed.compute
+
+
+def test_the_plugin_and_the_console_are_reached_through_the_load_balancer(deployed):
+    """The plugin's package, beside python-masakariclient, with Keystone and its catalog."""
+    out = deployed.control.run(["sh", "-ec", f"""
+        cd "$(mktemp -d)"
+        dpkg-deb --extract {packages.build()}/masakari-c-client_*.deb .
+        PYTHONPATH=usr/lib/python3/dist-packages openstack --os-cloud default ha host list -f json
+        """]).stdout
+    assert sorted(host["name"] for host in json.loads(out)) == deployed.compute
+    status, page = deployed.ask("GET", "/console/")
+    assert status == 200 and "<!doctype html" in page.lower()

@@ -100,7 +100,7 @@ def pids(cloud):
     ({"masakari_masakari_conf_overrides": {"DEFAULT": {
         "transport_url": "rabbit://masakari:wrong@10.99.0.1:5672/masakari"}}}, "PROBLEM broker: "),
     ({"masakari_monitors_conf_overrides": {"api": {"password": "wrong"}}},
-     "refused a token for user 'masakari' of [api]"),
+     "refused a token for user 'masakari-monitors' of [api]"),
     ({"masakari_monitors_conf_overrides": {"api": {"cafile": "/etc/shadow"}}},
      "[api] cafile = /etc/shadow: Permission denied"),
 ], ids=["certificate", "database", "engine", "monitor", "keystone", "nova", "broker",

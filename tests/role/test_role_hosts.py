@@ -64,7 +64,8 @@ def test_new_passwords_restart_each_service_once(deployed):
     secrets = "/etc/site/group_vars/all.yml"
     deployed.control.write(secrets, deployed.control.read(secrets).replace("5ec4e7-", "5ec4e7-new"))
     before = starts(deployed)
-    deployed.play(service_update_password=True)  # ends with a server that the engine brings back
+    # It ends with a server that the engine brings back.
+    deployed.play(service_update_password=True, masakari_monitor_service_password="5ec4e7-m0n1704")
     after = starts(deployed)
     assert {service: after[service] - before[service] for service in after} \
         == dict.fromkeys(before, 1)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the role makes of its variables for a cloud without a cluster, for alerts and for metrics,
-and which it refuses. Ansible runs on this machine, and no host is booted."""
+"""What the role makes of its variables for a cloud without a cluster, for alerts, metrics and
+accounts, and which it refuses. Ansible runs on this machine, and no host is booted."""
 import configparser
 import json
 import os
@@ -129,3 +129,68 @@ def test_a_setting_that_would_not_work_is_refused(tmp_path, variables, said):
     assert play.status != 0
     assert [words for words in said if words not in play.text] == [], play.text
     assert not (tmp_path / "infra1.json").exists()
+
+
+OLD_API = {"infra1/masakari.conf": ""}
+NEW_API = {**OLD_API, "infra1/policy.yaml": "monitor_account: role:masakari_monitor"}
+
+
+def play_accounts(directory, files, **variables):
+    """A play in which the hosts have these files, and choose the monitors' account."""
+    for name, text in files.items():
+        (directory / name).parent.mkdir(exist_ok=True)
+        (directory / name).write_text(text, encoding="ascii")
+    etc = f"{directory}/{{{{ inventory_hostname }}}}"
+    return Play(directory, masakari_etc_dir=etc, masakari_monitor_etc_dir=etc,
+                masakari_cluster_mode="none", _masakari_site_authorities_dir=f"{directory}/ca",
+                more_tasks=["masakari_broker_trust.yml", "masakari_monitor_login.yml"],
+                **{"masakari_monitor_service_password": "pa$s", **variables})
+
+
+def login(play, host):
+    api = play.result(host, "masakarimonitors.conf")["api"]
+    return api["username"], api.get("password"), api["project_name"]
+
+
+def broker(play):
+    return play.result("infra1", "masakari.conf")["DEFAULT"]["transport_url"].partition("?")[2]
+
+
+CERTIFICATE = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"
+MONITOR = ("masakari-monitors", "pa$$s", "masakari-monitors")
+SERVICE = ("masakari", "5ec4e7-5e4v1ce", "service")
+
+
+def test_the_monitors_move_when_the_api_accepts_them_and_the_broker_is_verified(tmp_path):
+    play = play_accounts(
+        tmp_path, {**NEW_API, "ca/a.crt": CERTIFICATE, "ca/b.crt": CERTIFICATE, "cmp1/x": "",
+                   "cmp2/x": ""}, oslomsg_rpc_use_ssl=True,
+        masakari_policy_overrides={"os_masakari_api:notifications:create": "role:a and role:b"},
+        cmp2={"masakari_monitors_conf_overrides": {"api": {"username": "own", "password": "x"}}})
+    assert login(play, "cmp1") == MONITOR
+    assert login(play, "cmp2")[1:] == (None, "service")  # the overrides are applied later
+    assert "who is an administrator" not in play.text
+    assert "(role:a and role:b) or rule:monitor_account" in play.result("infra1", "policy")
+    assert broker(play) == f"ssl=1&ssl_ca_file={tmp_path}/infra1/broker-ca.pem"
+    assert (tmp_path / "infra1/broker-ca.pem").read_text("ascii") == f"{CERTIFICATE}\n" * 2
+
+
+@pytest.mark.full
+def test_the_monitors_wait_for_an_old_api_but_never_go_back(tmp_path):
+    play = play_accounts(
+        tmp_path, {**OLD_API, "cmp2/masakarimonitors.conf": "username = masakari-monitors\n"},
+        oslomsg_rpc_use_ssl=True, masakari_oslomsg_ssl_verify=False)
+    assert [login(play, "cmp1"), login(play, "cmp2")] == [SERVICE, MONITOR]
+    assert "The monitors of cmp1 use masakari, who is an administrator" in play.text
+    assert broker(play) == "ssl=1"
+
+
+@pytest.mark.full
+def test_with_ldap_the_monitors_wait_for_a_password_and_a_brokers_name_is_checked(tmp_path):
+    play = play_accounts(tmp_path, NEW_API, masakari_monitor_service_password="",
+                         masakari_service_in_ldap=True, oslomsg_rpc_use_ssl=True,
+                         oslomsg_rpc_servers="mq1.example.org,mq2")
+    assert broker(play) == ("ssl=1&ssl_ca_file=/etc/ssl/certs/ca-certificates.crt"
+                            "&ssl_enforce_hostname_verification=true")
+    assert login(play, "cmp1") == SERVICE
+    assert "The role creates no users in LDAP" in play.text

@@ -12,6 +12,9 @@
 # masakari_container_mysql_password:
 # The password of the brokers' user.
 # masakari_oslomsg_rpc_password:
+# The password of the monitors' user in Keystone, the only one of these that compute hosts get. Unset: the role generates one, and keeps
+# it in Keystone as a credential of the service user.
+# masakari_monitor_service_password:
 
 ## Installation
 
@@ -118,7 +121,7 @@ masakari_api_service_port: 15868
 masakari_masakari_conf_overrides: {}
 # The same for masakarimonitors.conf.
 masakari_monitors_conf_overrides: {}
-# The rules of policy.yaml: {rule: check}. Without any, the API's own rules count.
+# The rules of policy.yaml: {rule: check}, in place of the API's own. The rule for posting notifications always allows the monitors too.
 masakari_policy_overrides: "{{ masakari_policy_json_overrides | default({}) }}"
 # The same for the unit of masakari-api: {Service: {Key: value}}.
 masakari_api_init_overrides: {}
@@ -268,7 +271,12 @@ masakari_service_user_domain_id: default
 masakari_service_role_names:
   - admin
   - service
-# Whether users come from LDAP, so that the role makes none.
+# The monitors' user, in the domain of the service user. It has only the role masakari_monitor, which can report and nothing else.
+masakari_monitor_service_user_name: masakari-monitors
+# The project of that user, in the domain of the service user's project. Use it for nothing else.
+masakari_monitor_service_project_name: masakari-monitors
+# Whether users come from LDAP, so that the role makes none. The monitors then use the service user until you create their user
+# and set masakari_monitor_service_password.
 masakari_service_in_ldap: "{{ service_ldap_backend_enabled | default(false) }}"
 # The roles that make a token that of a service.
 masakari_service_token_roles:
@@ -305,8 +313,11 @@ masakari_oslomsg_rpc_vhost:
     state: "{{ masakari_oslomsg_rabbit_quorum_queues | bool | ternary('absent', 'present') }}"
   - name: masakari
     state: "{{ masakari_oslomsg_rabbit_quorum_queues | bool | ternary('present', 'absent') }}"
-# A file, on the control hosts, of the authority of the brokers' certificates. Empty: those of the system.
+# A file, on the control hosts, of the authority of the brokers' certificates. Empty: for brokers with names, the system's authorities and
+# a check of the name; for brokers with IP addresses, only the authorities that the site has added to the system, if there are any.
 masakari_oslomsg_rpc_ssl_ca_file: "{{ oslomsg_rpc_ssl_ca_file | default('') }}"
+# Whether the brokers' certificates are verified. If false, anybody on the network can pose as a broker, and `doctor` warns of that.
+masakari_oslomsg_ssl_verify: true
 # Whether the services tell others about segments, hosts and notifications through the message bus.
 masakari_oslomsg_notify_configure: "{{ oslomsg_notify_configure | default(false) }}"
 # As masakari_oslomsg_rpc_host_group, for these messages.

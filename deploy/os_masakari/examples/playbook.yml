@@ -14,6 +14,7 @@
     keystone_service_adminuri: "http://{{ internal_lb_vip_address }}:5000"
     keystone_service_internaluri: "http://{{ internal_lb_vip_address }}:5000"
     masakari_container_mysql_password: "{{ vault_masakari_container_mysql_password }}"
+    masakari_monitor_service_password: "{{ vault_masakari_monitor_service_password }}"
     masakari_oslomsg_rpc_password: "{{ vault_masakari_oslomsg_rpc_password }}"
     masakari_service_password: "{{ vault_masakari_service_password }}"
   roles:

@@ -3,7 +3,8 @@
 #
 # check_config.sh FILE USER BIN WITH_LOGINS PROGRAM...: whether the programs in the directory BIN would work with a new
 # configuration file. They check it as their own user. WITH_LOGINS is True or False: whether to try the file's accounts in
-# Keystone, Nova and the broker. The last line of the standard error has the reason for a refusal.
+# Keystone, Nova and the broker. $MONITOR_LOGIN is the role's _masakari_monitor_login. The last line of the standard error has the
+# reason for a refusal.
 #
 # Ansible gets this text as the `validate` of a file, in which a percent sign would be a placeholder.
 file=$1 user=$2 bin=$3 with_logins=$4
@@ -45,6 +46,8 @@ for program in "$@"; do
         [ $status != 78 ] || refuse "$said"
         refuse_if_said '^Notifications cannot be delivered now: \[api\] '
         [ "$with_logins" = False ] || refuse_if_said 'Keystone at .* refused a token .*\(40[01]\)'
+        # The role's account has to pass the whole check. It does not if a policy file other than the role's overrides its rules.
+        [ "$with_logins" = False ] || [ "${MONITOR_LOGIN-}" != monitor ] || refuse_if_said 'the API answered .* with 403'
         ;;
     esac
 done

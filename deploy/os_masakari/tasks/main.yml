@@ -152,6 +152,20 @@
   tags:
     - always
 
+- name: Create the monitors' account
+  ansible.builtin.include_tasks:
+    file: masakari_monitor_account.yml
+    apply:
+      tags:
+        - common-service
+        - masakari-config
+  when:
+    - _masakari_is_first_play_host
+    - not masakari_service_in_ldap | bool
+  tags:
+    - common-service
+    - masakari-config
+
 - name: Write the configuration
   ansible.builtin.import_tasks: masakari_post_install.yml
   tags:

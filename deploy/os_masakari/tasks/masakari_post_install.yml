@@ -41,6 +41,14 @@
     - "'masakari-engine' in _masakari_here"
     - not _masakari_is_new_in_check
 
+- name: Choose the authorities that verify the brokers
+  ansible.builtin.import_tasks: masakari_broker_trust.yml
+  when:
+    - _masakari_is_control
+    - masakari_oslomsg_ssl_verify | bool
+    - masakari_oslomsg_rpc_use_ssl | bool or masakari_oslomsg_notify_use_ssl | bool
+    - not _masakari_is_new_in_check
+
 - name: Write and validate masakari.conf
   when:
     - _masakari_is_control
@@ -68,9 +76,20 @@
           {{ (ansible_failed_result.stderr | default(ansible_failed_result.msg, true)).splitlines() | last }}.
           Correct the variable that sets it, such as masakari_masakari_conf_overrides, and run the playbook again.
 
+- name: Read the default policy of the installed programs
+  ansible.builtin.command:
+    cmd: "{{ masakari_bin }}/masakari-manage {{ masakari_config_options }} policy sample"
+  register: _masakari_default_policy
+  changed_when: false
+  failed_when: false
+  check_mode: false
+  when: _masakari_is_control
+  tags:
+    - masakari-policy-override
+
 - name: Write policy.yaml, which the API reloads automatically
   ansible.builtin.copy:
-    content: "{{ masakari_policy_overrides | to_nice_yaml }}"
+    content: "{{ _masakari_policy | to_nice_yaml }}"
     dest: "{{ masakari_etc_dir }}/policy.yaml"
     owner: root
     group: "{{ masakari_system_group_name }}"
@@ -87,6 +106,11 @@
     group: "{{ masakari_system_group_name }}"
     mode: "0640"
   when: "'masakari-processmonitor' in _masakari_here"
+
+# After policy.yaml, so that the API hosts of this batch count as ready.
+- name: Choose the monitors' account
+  ansible.builtin.import_tasks: masakari_monitor_login.yml
+  when: ansible_play_batch | intersect(_masakari_monitor_group) | length > 0
 
 - name: Write and validate masakarimonitors.conf
   when:
@@ -114,6 +138,22 @@
           {{ masakari_monitor_etc_dir }}/masakarimonitors.conf stays as it is, and so do the services:
           {{ (ansible_failed_result.stderr | default(ansible_failed_result.msg, true)).splitlines() | last }}.
           Correct the variable that sets it, such as masakari_monitors_conf_overrides, and run the playbook again.
+
+# Old releases of the role for the Python services wrote it on every host.
+- name: Find a masakari.conf with the control hosts' passwords on a compute host
+  ansible.builtin.command:
+    argv: [grep, -qs, ^os_privileged_user_password, "{{ masakari_etc_dir }}/masakari.conf"]
+  register: _masakari_stray_secrets
+  changed_when: false
+  failed_when: false
+  check_mode: false
+  when: _masakari_is_monitor and not _masakari_is_control
+
+- name: Remove that masakari.conf
+  ansible.builtin.file:
+    path: "{{ masakari_etc_dir }}/masakari.conf"
+    state: absent
+  when: _masakari_stray_secrets.rc | default(1) == 0
 
 - name: Write the units
   ansible.builtin.import_tasks: masakari_units.yml

@@ -98,7 +98,9 @@ _masakari_check_file: >-
   sh -c {{ lookup('ansible.builtin.file', 'check_config.sh') | quote }} check_config.sh %s
   {{ masakari_system_user_name | quote }} {{ masakari_bin | quote }} {{ masakari_verify | bool }}
 _masakari_check_control: "{{ _masakari_check_file }} {{ _masakari_here | select('in', ['masakari-api', 'masakari-engine']) | join(' ') }}"
-_masakari_check_monitors: "{{ _masakari_check_file }} {{ _masakari_here | reject('in', ['masakari-api', 'masakari-engine']) | join(' ') }}"
+_masakari_check_monitors: >-
+  env MONITOR_LOGIN={{ _masakari_monitor_login }}
+  {{ _masakari_check_file }} {{ _masakari_here | reject('in', ['masakari-api', 'masakari-engine']) | join(' ') }}
 
 # The alert programs that come with masakari-c, and the setting without which each cannot work.
 _masakari_shipped_alerts: {mail: to, webhook: url}
@@ -115,6 +117,42 @@ _masakari_oslomsg_notify_vhost_conf: >-
     (masakari_oslomsg_notify_vhost is string) | ternary(
       masakari_oslomsg_notify_vhost, masakari_oslomsg_notify_vhost | selectattr('state', 'eq', 'present') | map(attribute='name') | first)
   }}
+
+_masakari_system_authorities: >-
+  {{ (ansible_facts['os_family'] == 'RedHat') | ternary('/etc/pki/tls/certs/ca-bundle.crt', '/etc/ssl/certs/ca-certificates.crt') }}
+_masakari_site_authorities_dir: >-
+  {{ (ansible_facts['os_family'] == 'RedHat') | ternary('/etc/pki/ca-trust/source/anchors', '/usr/local/share/ca-certificates') }}
+
+_masakari_has_monitor_password: "{{ masakari_monitor_service_password | default('', true) | string | length > 0 }}"
+# Empty until a run on a control host has generated it.
+_masakari_monitor_password: "{{ masakari_monitor_service_password | default(_masakari_kept.password | default(''), true) | string }}"
+# Whose password goes into masakarimonitors.conf:
+#   overrides   that of an account which the site has made itself
+#   monitor     that of the monitors' account, once every API that Ansible reaches accepts it. A host never goes back from there.
+#   service     until then that of the service user, so that no notification is held up
+_masakari_monitor_login: >-
+  {%- set own = masakari_monitors_conf_overrides.api | default({}, true) -%}
+  {%- set policies = _masakari_policies.results | default([]) | map(attribute='stdout', default='') | select | unique | list -%}
+  {{
+    'overrides' if ('username' in own and 'password' in own) or 'application_credential_secret' in own else
+    'monitor' if masakari_monitor_service_user_name in _masakari_present_user.stdout_lines | default([])
+      or (_masakari_monitor_password | length > 0 and policies == ['accepts']) else
+    'service'
+  }}
+# An override must not shut the monitors out, and an API that has yet to be restarted does not know their role. Programs of 0.4.0 and
+# earlier also need the two lists, which can show the passwords in control_attributes.
+_masakari_monitor_rules: >-
+  {{
+    ['notifications:create'] + (_masakari_default_policy.rc | default(1) == 0 and 'masakari_c:monitor' not in _masakari_default_policy.stdout)
+      | ternary(['segments:index', 'os-hosts:index'], [])
+  }}
+_masakari_policy: >-
+  {%- set rules = {'monitor_account': 'role:masakari_monitor'} | combine(masakari_policy_overrides) -%}
+  {%- for name in _masakari_monitor_rules | map('regex_replace', '^', 'os_masakari_api:') -%}
+  {%-   set check = rules.get(name, 'rule:admin_api') -%}
+  {%-   set _ = rules.update({name: '(' ~ check ~ ') or rule:monitor_account'} if check is string and check | trim else {}) -%}
+  {%- endfor -%}
+  {{ rules }}
 
 # Without these the role stops before it changes anything.
 _masakari_secrets:

@@ -8,6 +8,9 @@ import openstack
 
 wanted = json.load(sys.stdin)
 identity = openstack.connect(cloud="default").identity
+if wanted["new_project"] and identity.find_project(wanted["new_project"]) is None:
+    identity.create_project(name=wanted["new_project"], domain_id="default")
+    print("project", wanted["new_project"])
 project = identity.find_project(wanted["project"], ignore_missing=False)
 services = {service.name: service for service in identity.services()}
 for service in wanted["catalog"]:

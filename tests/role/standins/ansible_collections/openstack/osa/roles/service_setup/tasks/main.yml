@@ -17,8 +17,9 @@
   vars:
     _wanted:
       project: "{{ _service_project_name }}"
-      region: "{{ _service_region }}"
-      catalog: "{{ _service_catalog }}"
+      new_project: "{{ _project_name | default('') }}"
+      region: "{{ _service_region | default('RegionOne') }}"
+      catalog: "{{ _service_catalog | default([]) }}"
       users: "{{ _service_users }}"
-      endpoints: "{{ _service_endpoints }}"
+      endpoints: "{{ _service_endpoints | default([]) }}"
       update_password: "{{ service_update_password | default(false) }}"
