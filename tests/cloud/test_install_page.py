@@ -55,8 +55,9 @@ done""",
 
 def unregister(cloud):
     """Removes the cloud's own entries for Masakari, which the page creates."""
-    for kind in ("service", "user"):
-        for found in cloud.keystone.admin("GET", f"/{kind}s?name=masakari")[f"{kind}s"]:
+    for kind, name in (("service", "masakari"), ("user", "masakari"), ("user", "masakari-monitors"),
+                       ("project", "masakari-monitors"), ("role", "masakari_monitor")):
+        for found in cloud.keystone.admin("GET", f"/{kind}s?name={name}")[f"{kind}s"]:
             cloud.keystone.admin("DELETE", f"/{kind}s/{found['id']}")
 
 
@@ -72,7 +73,8 @@ def fixture_shell(cloud, port, tmp_path):
         "KEYSTONE_URL": cloud.keystone.base, "REGION": REGION, "API_ADDRESS": "127.0.0.1",
         "API_URL": f"http://127.0.0.1:{port}", "DB_HOST": f"127.0.0.1:{cloud.mariadb.port}",
         "RABBIT_HOST": f"127.0.0.1:{cloud.rabbitmq.port}", "COMPUTES": " ".join(cloud.nova.hosts),
-        "SERVICE_PASS": "pass1", "DB_PASS": "pass2", "RABBIT_PASS": "pass3", "BMC_PASS": "pass4"}
+        "MONITOR_PASS": "pass0", "SERVICE_PASS": "pass1", "DB_PASS": "pass2",
+        "RABBIT_PASS": "pass3", "BMC_PASS": "pass4"}
     assert list(variables) == re.findall(r"(?m)^(\w+)=", shell_blocks(PAGE, "1.")[0])
     env = environment(
         **variables, **cloud.keystone.openrc(), PATH=f"/var/lib/bin:{SYSTEM_PATH}",
@@ -119,6 +121,7 @@ def test_installation_by_hand_recovers_an_instance(cloud, shell, port):
         for step in ("2.", "3.", "4.", "5.", "6.", "8."):
             for block in shell_blocks(PAGE, step):
                 shell(block)
+        assert re.findall(r"pass\d", shell("cat /etc/masakarimonitors/*")) == ["pass0"]
         # Its other subjects, such as room, depend on what earlier tests left in the cloud.
         doctor = shell(shell_blocks(PAGE, "9.")[0].rstrip() + " || true")
         for subject in ("database", "engine", "broker", "Keystone", "Nova"):
