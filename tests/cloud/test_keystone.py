@@ -17,6 +17,7 @@ from oslo_config import cfg
 
 from kit.host import KitError, wait_until
 from kit.keystone import PASSWORD, Keystone
+from kit.product.plugin import OpenStack
 from kit.servers.mariadb import MariaDb
 from kit.servers.memcached import Memcached
 from kit.servers.pki import Authority
@@ -507,3 +508,16 @@ def test_restarts_and_a_hang_under_load(keystone, services):
     listed = wait_until(lambda: ask(services, token, "/notifications")[2].get("notifications"), 60,
                         "the list of what was accepted")
     assert sorted(accepted) == sorted(row["payload"]["instance_uuid"] for row in listed)
+
+
+def test_the_plugin_finds_the_api_in_the_catalog_and_acts_under_the_users_name(keystone, services,
+                                                                               tmp_path):
+    services.api()
+    keystone.register("masakari", "instance-ha",
+                      f"http://127.0.0.1:{services.port}/v1/%(tenant_id)s")
+    client = OpenStack(tmp_path)
+    client.env.update(keystone.clouds_yaml(tmp_path))
+    client.json("segment", "create", "rack1", "auto", "COMPUTE")  # python-masakariclient's
+    client.json("ha", "recovery", "pause", "--segment", "rack1")
+    assert [(one["segment"], one["user"]) for one in client.json("ha", "pause", "list")] == [
+        ("rack1", "admin")]

@@ -30,7 +30,7 @@ echo 'os_privileged_user_password = 5ec4e7-5e4v1ce' >/etc/masakari/masakari.conf
 
 
 def spool_crash(cloud, host):
-    """Leaves the notification of a crash with the stopped instance monitor. Returns the instance."""
+    """Stops the instance monitor with a crash in its spool. Returns the instance."""
     instance = cloud.nova("boot_crashed", host.name)
     now = host.run(["date", "--utc", "+%FT%T"]).stdout.strip()
     host.run(["systemctl", "stop", "masakari-instancemonitor"])

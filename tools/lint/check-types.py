@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""mypy finds nothing in the annotated Python code of tools/, bench/, demo/ and deploy/."""
+"""mypy finds nothing in the annotated Python code of tools/, bench/, demo/, deploy/ and client/."""
 
 import argparse
 import os
@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import common
 
-SOURCE = ('tools/', 'bench/', 'demo/', 'deploy/')
+SOURCE = ('tools/', 'bench/', 'demo/', 'deploy/', 'client/')
 # The annotations of the test kit are used, but the kit is not judged: it is test code.
 # Third-party modules are not read, so that findings do not depend on what a machine has installed.
 MYPY = ['mypy', '--scripts-are-modules', '--follow-imports=silent', '--no-site-packages',

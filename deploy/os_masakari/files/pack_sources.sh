@@ -17,7 +17,7 @@ fi
 mkdir -p "$directory"
 new=$(mktemp "$directory/new.XXXXXX")
 trap 'rm -f "$new"' EXIT
-tar --create --directory "$sources" --exclude-vcs --exclude='./build*' --exclude=./docs \
+tar --create --directory "$sources" --exclude-vcs --exclude='./build*' --exclude=./client --exclude=./docs \
     --exclude=./deploy/os_masakari --exclude=./tests/role --exclude='*.md' --exclude=__pycache__ \
     --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner --mode=go-w . | gzip --no-name >"$new"
 chmod 644 "$new"

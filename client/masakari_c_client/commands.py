@@ -1,0 +1,218 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The commands that change something. The API decides whether each applies, and words the answer.
+The docstring of each is its help."""
+import argparse
+
+from osc_lib.exceptions import CommandError
+
+from masakari_c_client.api import Json, fill
+from masakari_c_client.route import Option, Show, as_text, flag
+
+DRY_RUN = flag("--dry-run", "Show what would be done, and change nothing")
+SEGMENT = Option("--segment", "Only this segment, instead of all hosts")
+HOST = Option("--host", "Only on this host")
+FAILURE_ID = Option("--failure-id", "Refuse unless this, from `ha host show`, is still the host's"
+                    " failure (default: the present one)")
+
+
+class Post(Show):
+    """Posts the options, and shows the answer."""
+    method = "POST"
+
+    def get_parser(self, prog_name: str) -> argparse.ArgumentParser:
+        parser = super().get_parser(prog_name)
+        parser.add_argument("--reason", help="Why you do this; it is stored with the event")
+        return parser
+
+    def body(self, arguments: argparse.Namespace) -> Json:
+        body = self.given(arguments)
+        return {**body, "reason": arguments.reason} if arguments.reason else body
+
+    def answer(self, arguments: argparse.Namespace) -> Json:
+        return self.api.post(self.path(arguments), self.body(arguments))
+
+
+class Planned(Post):
+    """A command whose work the engines do afterwards."""
+
+    def get_parser(self, prog_name: str) -> argparse.ArgumentParser:
+        parser = super().get_parser(prog_name)
+        parser.add_argument("--wait", action="store_true",
+                            help="Wait until the work has ended, and fail unless it is done")
+        return parser
+
+    def answer(self, arguments: argparse.Namespace) -> Json:
+        answer = super().answer(arguments)
+        if not arguments.wait or not answer["follow"]:
+            return answer
+        work = self.api.poll(answer["follow"], lambda got: got["work"]["state"] != "open")["work"]
+        if work["state"] != "done":
+            raise CommandError(f"{as_text(work['reason']) or 'the work was not completed'}"
+                               f" ({work['state']}); see: openstack ha work show {work['id']}")
+        return {**answer, "work": work}
+
+
+class OfHost(Post):
+    """A command that names the failure which the user has seen, so that it acts on no later one.
+    If it `is_dangerous`, the user has to read the API's warning and type the host's name."""
+    is_dangerous = False
+
+    def get_parser(self, prog_name: str) -> argparse.ArgumentParser:
+        parser = super().get_parser(prog_name)
+        if self.is_dangerous:
+            parser.add_argument("--yes", action="store_true", help="Do not ask")
+        return parser
+
+    def ask(self, arguments: argparse.Namespace, name: str) -> str:
+        plan = self.api.post(self.path(arguments), {"dry_run": True})
+        self.app.stderr.write(f"{as_text([*plan['messages'], plan['warning']])}\n"
+                              f"Type {as_text(name)} to go on: ")
+        self.app.stderr.flush()
+        typed = self.app.stdin.readline().strip()
+        if not typed:
+            raise CommandError("nothing was done; type the host's name, or add --yes")
+        return str(typed)
+
+    def body(self, arguments: argparse.Namespace) -> Json:
+        body = super().body(arguments)
+        if body.get("dry_run"):
+            return body
+        host = self.api.get(fill("hosts/{host}", vars(arguments)))["host"]
+        if FAILURE_ID in self.options:
+            body.setdefault("failure_id", host["failure_id"])
+        if self.is_dangerous:
+            body["confirm"] = host["name"] if arguments.yes else self.ask(arguments, host["name"])
+        return body
+
+
+class Pause(Post):
+    """Hold fencing and evacuations until they are resumed"""
+    route = "recovery/pause"
+    options = (SEGMENT, Option("--for", "Resume after this time, such as 30m", metavar="<time>"))
+
+
+class Resume(Post):
+    """End a pause"""
+    route = "recovery/resume"
+    options = (SEGMENT,)
+
+
+class HostConfirmOff(OfHost):
+    """Confirm that a host is powered off, so that it is evacuated. If it still runs, its instances
+    run twice and corrupt their disks"""
+    route = "hosts/{host}/confirm-off"
+    options = (FAILURE_ID, DRY_RUN)
+    is_dangerous = True
+
+
+class HostFence(OfHost):
+    """Power a host off with its fence device, and evacuate it"""
+    route = "hosts/{host}/fence"
+    options = (DRY_RUN,)
+    is_dangerous = True
+
+
+class HostRelease(OfHost):
+    """Let the recovery of a host go on that waits for an operator"""
+    route = "hosts/{host}/release"
+    options = (FAILURE_ID,)
+
+
+class HostRetry(Post):
+    """Try the recovery of a host again now"""
+    route = "hosts/{host}/retry"
+
+
+class HostCancel(Post):
+    """Stop the recovery of a host"""
+    route = "hosts/{host}/cancel"
+
+
+class HostMaintenance(Post):
+    """Begin or end the maintenance of a host, during which it is not recovered"""
+    route = "hosts/{host}/maintenance"
+    options = (Option("state", "Whether it is on maintenance", choices=("on", "off")),)
+
+
+class HostDrain(Planned):
+    """Move all instances off a host, and put it on maintenance"""
+    route = "hosts/{host}/drain"
+    options = (flag("--stop-unmovable", "Stop the instances that cannot be migrated"), DRY_RUN)
+
+
+class HostReturn(Planned):
+    """Take a host back into service"""
+    route = "hosts/{host}/return"
+    options = (flag("--move-back", "Also bring its instances back"), DRY_RUN)
+
+
+class HostPowerOn(Planned):
+    """Power a host on with its fence device"""
+    route = "hosts/{host}/power-on"
+    options = (DRY_RUN,)
+
+
+class InstanceRetry(Post):
+    """Try the recovery of an instance again now"""
+    route = "instances/{instance}/retry"
+
+
+class InstanceCancel(Post):
+    """Stop the recovery of an instance"""
+    route = "instances/{instance}/cancel"
+
+
+class InstanceGiveUp(Post):
+    """Leave an instance down that waits for its recovery"""
+    route = "instances/{instance}/give-up"
+
+
+class InstanceStart(Planned):
+    """Start an instance on plain KVM hosts"""
+    route = "instances/{instance}/start"
+    options = (DRY_RUN,)
+
+
+class InstanceStop(Planned):
+    """Shut an instance down on plain KVM hosts"""
+    route = "instances/{instance}/stop"
+    options = (flag("--force", "Power it off without asking the guest"), DRY_RUN)
+
+
+class InstanceMove(Planned):
+    """Migrate an instance between plain KVM hosts"""
+    route = "instances/{instance}/move"
+    options = (Option("--host", "The target (default: a host that has room)"), DRY_RUN)
+
+
+class NotificationRetry(Post):
+    """Try the recovery of a notification again now"""
+    route = "notifications/{notification}/retry"
+
+
+class NotificationCancel(Post):
+    """Stop the recovery of a notification"""
+    route = "notifications/{notification}/cancel"
+
+
+class WorkCancel(Post):
+    """Cancel planned work, by its ID or by the name of its host or instance"""
+    route = "work/{work}/cancel"
+
+
+class FindingAcknowledge(Post):
+    """Silence a finding for a time; --reason is required"""
+    route = "findings/{finding}/acknowledge"
+    options = (HOST, Option("--for", "For how long, such as 7d", metavar="<time>", required=True))
+
+
+class FindingUnacknowledge(Post):
+    """End the acknowledgement of a finding"""
+    route = "findings/{finding}/unacknowledge"
+    options = (HOST,)
+
+
+class MonitorForget(Post):
+    """Stop expecting check-ins from the monitors of a host"""
+    route = "monitors/{host}/forget"
+    options = (Option("--monitor", "Only from this one, such as hostmonitor"),)

@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The commands that read. The docstring of each is its help."""
+import argparse
+
+from masakari_c_client.api import Json
+from masakari_c_client.route import List, Option, Show, flag
+
+HOST = Option("--host", "Only what concerns this host")
+SEGMENT = Option("--segment", "Only what concerns this segment")
+INSTANCE = Option("--instance", "Only what concerns this instance")
+NOTIFICATION = Option("--notification", "Only what belongs to the notification with this UUID")
+SINCE = Option("--since", "From this time on: an age such as 2h, or a date")
+UNTIL = Option("--until", "Up to this time")
+LIVE = flag("--live", "Add what only Nova knows, which takes longer")
+IGNORE_LAPSES = flag("--ignore-lapses", "Forecast as if no finding affected protection")
+
+
+class Summary(Show):
+    """Show whether anything is down, what needs you, and what is protected"""
+    route = "summary"
+
+    def answer(self, arguments: argparse.Namespace) -> Json:
+        answer = super().answer(arguments)
+        if arguments.formatter != "table" or arguments.columns:
+            return answer
+        # The whole answer has a row for every host.
+        return {"down": answer["down"]["text"], "protection": answer["protection"]["text"],
+                "needs": [f"{need['title']}: {need['text']}" for need in answer["needs"]],
+                **{key: answer[key] for key in ("needs_total", "states", "pauses", "engines")}}
+
+
+class Caller(Show):
+    """Show who you are to the API, and which rules allow you"""
+    route = "caller"
+
+
+class OpenApi(Show):
+    """Show the OpenAPI description of the routes; use -f json"""
+    route = "openapi.json"
+
+
+class Segments(List):
+    """List the failover segments with their hosts and pauses"""
+    route = member = "segments"
+    options = (HOST, SEGMENT)
+    columns = ("name", "enabled", "paused", "recovery_method", "in_service", "reserved")
+
+
+class Hosts(List):
+    """List the hosts, their states, and what they wait for"""
+    route = member = "hosts"
+    options = (HOST, SEGMENT, LIVE,
+               flag("--all", "With --live, also count the instances of healthy hosts"))
+    columns = ("name", "segment", "state", "since", "reason", "command")
+
+
+class Host(Show):
+    """Show the state of a host, and what it waits for"""
+    route, member = "hosts/{host}", "host"
+    options = (LIVE,)
+
+
+class WhatIf(List):
+    """Forecast what would happen to the instances if hosts failed together"""
+    route, member = "what-if", "instances"
+    options = (Option("host", "The hosts that fail", nargs="+", metavar="<host>"), IGNORE_LAPSES)
+    columns = ("name", "host", "outcome", "target", "text")
+
+
+class Instances(List):
+    """List the instances, and whether they are protected"""
+    route = member = "instances"
+    options = (HOST, SEGMENT, flag("--unprotected", "Only those that are not protected"),
+               IGNORE_LAPSES)
+    columns = ("uuid", "name", "host", "wanted", "protected", "down", "text")
+
+
+class Findings(List):
+    """List what the engines' checks have found, the gravest first"""
+    route = member = "findings"
+    options = (HOST, SEGMENT)
+    columns = ("level", "name", "host", "text", "remedy")
+
+
+class Monitors(List):
+    """List the last check-in of each monitor"""
+    route = member = "monitors"
+    options = (HOST, SEGMENT)
+    columns = ("host", "monitor", "version", "state", "last_contact")
+
+
+class Outages(List):
+    """List the failures, and how long each instance was down"""
+    route, member = "outages", "failures"
+    options = (HOST, INSTANCE, Option("--project", "Only the instances of this project, by ID"),
+               NOTIFICATION, SINCE, UNTIL, flag("--events", "Add the events of each failure"), LIVE)
+    columns = ("began_at", "ended_at", "title", "result", "reason")
+
+
+class Events(List):
+    """List what engines and operators have done: the latest events, the oldest first"""
+    route = member = "events"
+    options = (HOST, INSTANCE, NOTIFICATION, Option("--kind", "Only events of this kind"), SINCE,
+               UNTIL, Option("--search", "Only events that contain this text"), LIVE)
+    columns = ("time", "host", "kind", "text")
+    default_limit = 50
+    pages_go_back = True
+
+
+class Notifications(List):
+    """List what the monitors have posted, the newest first"""
+    route = member = "notifications"
+    options = (HOST, SEGMENT, INSTANCE, Option("--type", "Only notifications of this type"),
+               Option("--status", "Only those with this status; `open` has not ended"), SINCE, LIVE)
+    columns = ("uuid", "generated_time", "type", "host", "instance_name", "status", "message")
+    default_limit = 50
+
+
+class Pauses(List):
+    """List who has paused the recovery, and until when"""
+    route = member = "pauses"
+    options = (SEGMENT,)
+    columns = ("segment", "user", "since", "until", "reason")
+
+
+class WorkList(List):
+    """List planned work, such as drains"""
+    route = member = "work"
+    options = (HOST, flag("--all", "Also all that has ended, not only the latest"))
+    columns = ("id", "kind", "host", "state", "user", "since", "reason")
+
+
+class Work(Show):
+    """Show planned work with its steps"""
+    route, member = "work/{work}", "work"
+
+
+class Command(Show):
+    """Show the answer to a command that was passed to an engine"""
+    route = "commands/{id}"
