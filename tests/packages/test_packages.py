@@ -19,6 +19,7 @@ from role.crashes import Crashes
 # The first case waits until the image is made and the packages are built, which all others use.
 pytestmark = [pytest.mark.xdist_group("packages"), pytest.mark.timeout(2400)]
 PAGE = ROOT / "docs/install/packages.md"
+API = "http://127.0.0.1:15868/v1"
 GUEST = ("<domain type='qemu'><name>vm</name><memory unit='MiB'>32</memory>"
          "<os><type arch='x86_64'>hvm</type></os></domain>")
 PYTHON = ["masakari-api", "masakari-engine", "masakari-common", "python3-masakari",
@@ -84,11 +85,19 @@ def test_an_instance_that_dies_is_started_again(debs):
                     and "running" in machine.try_run("virsh domstate vm")[1])
 
         wait_until(runs_again, 300, "the guest to run again", interval=1)
-        wait_until(lambda: statuses(machine) == ["finished"], 120, "its notification to end",
-                   interval=1)
-        # The monitor has started before its host was in a segment.
+        assert machine.run(f"curl -so /dev/null -w '%{{http_code}}' {API}/notifications") == "401"
+        token = machine.run("runuser -u masakari -- masakari-manage token create me"
+                            " --role operator 2>/dev/null").strip()
+        wait_until(lambda: statuses(machine, token) == ["finished"], 120,
+                   "its notification to end", interval=1)
         wanted = [(machine.run("hostname").strip(), "instancemonitor", "ok", release_version())]
         wait_until(lambda: monitors(machine) == wanted, 120, "the monitor's check-in", interval=1)
+
+        assert "<!doctype html" in machine.run(f"curl -sf {API[:-3]}/console/").lower()
+        machine.run(f"apt-get install -y {packages}/masakari-c-client_*.deb")
+        assert machine.run(
+            f"openstack --os-auth-type admin_token --os-endpoint {API} --os-token {token}"
+            " ha host list -f value -c name 2>/dev/null") == machine.run("hostname")
 
 
 def monitors(machine):
@@ -98,9 +107,9 @@ def monitors(machine):
             for one in json.loads(said)["monitors"]]
 
 
-def statuses(machine):
+def statuses(machine, token):
     """Those of all notifications."""
-    said = machine.run("curl -sf http://127.0.0.1:15868/v1/notifications")
+    said = machine.run(f"curl -sf -H 'X-Auth-Token: {token}' {API}/notifications")
     return [each["status"] for each in json.loads(said)["notifications"]]
 
 
@@ -224,7 +233,9 @@ def test_installed_upgraded_removed_and_purged(debs, old):
         assert machine.try_run("systemctl is-active masakari-api")[1].strip() == "inactive"
         machine.run("""cd /usr/share/doc/masakari-c-common/examples
                        install -g masakari masakari-embedded.conf /etc/masakari/masakari.conf
+                       sed -i '/^auth_strategy/s/token/noauth2/' /etc/masakari/masakari.conf
                        runuser -u masakari -- masakari-manage db sync
+                       systemctl enable --now masakari-api.socket
                        systemctl start masakari-api""")
         machine.run(f"curl -sf -H 'Content-Type: application/json' -d '{json.dumps(SEGMENT)}'"
                     " http://127.0.0.1:15868/v1/segments")
@@ -235,6 +246,10 @@ def test_installed_upgraded_removed_and_purged(debs, old):
         assert machine.run("systemctl show -P MainPID masakari-api") != old_pid
         assert set(machine.run(TABLES).split()) > set(old_tables)
         assert '"kept"' in machine.run("curl -sf http://127.0.0.1:15868/v1/segments")
+        assert "[::]:15868" in machine.run("systemctl show -P Listen masakari-api.socket")
+        machine.run("""rm -r /etc/systemd/system/masakari-api.socket.d; systemctl daemon-reload
+                       systemctl disable masakari-api.socket""")
+        assert "127.0.0.1:15868" in machine.run("systemctl show -P Listen masakari-api.socket")
         for program in services():
             said = machine.run(f"systemd-analyze security --no-pager {program}")
             level = re.search(r"Overall exposure level for \S+: ([\d.]+)", said)
@@ -326,6 +341,8 @@ def write_older(path, old, directory):
     for program in inside.glob("usr/bin/*"):
         if (old / "src/cmd" / program.name).exists():
             shutil.copy(old / "src/cmd" / program.name, program)
+    for socket in inside.glob("usr/lib/systemd/system/masakari-api.socket"):
+        socket.write_text(socket.read_text("utf-8").replace("=127.0.0.1:", "="), "utf-8")
     control = inside / "DEBIAN/control"
     text = control.read_text(encoding="utf-8")
     version = re.search(r"^Version: (.*)$", text, re.MULTILINE)[1]
@@ -342,7 +359,8 @@ def test_the_rpms_build():
     (top / "SOURCES").mkdir(parents=True)
     shutil.copy(source, top / "SOURCES")
     subprocess.run(f"""tar -xf {source}; masakari-c-*/deploy/packages/prepare rpm
-                       rpmbuild -bb --nodeps --define '_topdir {top}' masakari-c-*/masakari-c.spec
+                       rpmbuild -bb --nodeps --define '_topdir {top}' \
+                           --define 'preact /usr/share/nodejs/preact' masakari-c-*/masakari-c.spec
                        """, shell=True, cwd=top, check=True)
     names = {path.name.split("-0.")[0] for path in top.glob("RPMS/*/*.rpm")}
     assert names >= {"masakari-c-common", "masakari-c-monitors-common", *services().values()}

@@ -55,3 +55,8 @@ def test_units_are_confined(units, name):
     said = analyze("security", "--offline=true", units / f"{name}.service")
     level = re.search(r"Overall exposure level for \S+: ([\d.]+)", said)
     assert level and float(level[1]) < EXPOSURE, said
+
+
+def test_the_socket_of_the_api_is_closed_to_the_network(units):
+    text = (units / "masakari-api.socket").read_text(encoding="utf-8")
+    assert re.findall(r"(?m)^Listen\w+=(.*)$", text) == ["127.0.0.1:15868"]
