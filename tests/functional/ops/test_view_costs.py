@@ -104,3 +104,19 @@ def test_an_api_without_an_account_for_nova_says_so():
         assert ops.get("summary")["backend"] == "nova"
         status, _, answer = ops.call("GET", "instances")
         assert status == 503 and "os_privileged_user" in answer["error"]["message"]
+
+
+def test_the_api_queries_plain_kvm_hosts():
+    """libvirt's own driver for tests has one domain. test_forecast.py has real hosts."""
+    with Services(name="control") as services:
+        services.options["libvirt"] = {"host_uris": "h1:test:///default"}
+        services.db_sync()
+        api = services.api()
+        services.rest.segment_with_host("h1")
+        services.engine()
+        ops = Ops(services.rest)
+        answer = ops.until("what-if", lambda one: one["instances"], host="h1")
+        assert [(one["name"], one["reason"]) for one in answer["instances"]] == [
+            ("test", "no_host")]
+        api.wait_log("connected to test:///default")
+        api.stop()
