@@ -13,7 +13,7 @@
 #define RARE_TIMEOUT_S     600
 #define FIRST_RARE_ROUND   6
 #define HOSTS_PER_PERIOD   500
-#define EARLY_FORECAST 3 /* the period of the forecast while the site changes */
+#define EARLY_FORECAST     3 /* the period of the forecast while the site changes */
 #define ROUNDS_UNTIL_GONE  6 /* so an engine that restarts keeps its findings */
 #define SHORTEST_RENEW_US  (60 * (int64_t) G_USEC_PER_SEC)
 #define STOP_MS            500

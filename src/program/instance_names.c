@@ -21,7 +21,7 @@ struct MskInstanceNames {
     MskStore *store;
     MskOperatorContext *opened; /* (nullable) */
     GHashTable *names;          /* by uuid */
-    GHashTable *projects; /* the same */
+    GHashTable *projects;       /* the same */
     GHashTable *asked;          /* the names of the hosts that were listed in this round */
     int64_t round_mono_us;
     int64_t waited_us;
@@ -69,7 +69,8 @@ msk_instance_names_learn(MskInstanceNames *self, const GPtrArray *events)
         const MskEvent *event = g_ptr_array_index(events, i);
 
         add(self->names, msk_event_get(event, "instance"), msk_event_get(event, "name"));
-        add(self->projects, msk_event_get(event, "instance"), msk_event_get(event, "instance_project"));
+        add(self->projects, msk_event_get(event, "instance"),
+            msk_event_get(event, "instance_project"));
     }
 }
 

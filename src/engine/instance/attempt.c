@@ -136,7 +136,7 @@ msk_attempt_event(MskAttempt *self, MskEventKind kind, const char *reason)
     msk_recovery_event(
         self->recovery, kind,
         MSK_DETAILS("reason", reason, "name", self->server != NULL ? self->server->name : NULL,
- "instance_project", self->server != NULL ? self->server->project : NULL));
+                    "instance_project", self->server != NULL ? self->server->project : NULL));
 }
 
 void

@@ -125,7 +125,7 @@ tell_outage(const MskEvacuation *self, const MskInstance *instance, MskWanted wa
                        MSK_DETAILS("instance", instance->uuid, "name", instance->name, "failure",
                                    msk_failure_name(MSK_FAILURE_HOST), "cause",
                                    msk_failure_text(MSK_FAILURE_HOST), "failed_us", failed_us,
- "instance_project", instance->project));
+                                   "instance_project", instance->project));
     if (left_because != NULL) {
         msk_recovery_event(self->recovery, MSK_EVENT_LEFT_OFF,
                            MSK_DETAILS("instance", instance->uuid, "reason", left_because));

@@ -42,9 +42,9 @@ typedef struct {
 /* An instance, the same for both backends. Its constant strings belong to @record. */
 typedef struct MskInstance {
     const char *uuid;
-    const char *name; /* (nullable) */
+    const char *name;    /* (nullable) */
     const char *project; /* (nullable) its ID; only Nova has projects */
-    bool is_marked;   /* its metadata ask for its recovery */
+    bool is_marked;      /* its metadata ask for its recovery */
     int64_t priority;
     uint64_t size;     /* small instances are moved first */
     bool should_run;   /* otherwise it is moved, and stays off */

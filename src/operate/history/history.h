@@ -161,7 +161,8 @@ typedef struct {
 
 MskHistoryTotals msk_history_totals(const MskHistory *self);
 
-/** msk_history_read_day: Returns: (transfer full) (nullable) the last day, from the database alone. */
+/** msk_history_read_day: Returns: (transfer full) (nullable) the last day, from the database alone.
+ */
 MskHistory *msk_history_read_day(MskStore *store, GError **error);
 
 /** msk_history_count_left: @ret: (out) n_left of the last day, for views that show no history. */

@@ -182,4 +182,3 @@ msk_history_end_outage(MskOutage *outage, MskOutageState state, int64_t at_us, c
     outage->end_us = MAX(at_us, outage->start_us); /* their clocks may differ */
     outage->entry->end_us = MAX(outage->entry->end_us, outage->end_us);
 }
-

@@ -37,7 +37,8 @@ MskOutage *msk_history_add_outage(MskHistoryEntry *entry, const char *uuid, int6
 MskOutage *msk_history_begin_outage(MskHistoryBuilder *self, const char *uuid,
                                     const MskHistoryFailure *failure);
 /** msk_history_find_stall: Returns: (nullable) */
-MskOutage *msk_history_find_stall(const MskHistoryBuilder *self, const char *uuid, const char *host_uuid);
+MskOutage *msk_history_find_stall(const MskHistoryBuilder *self, const char *uuid,
+                                  const char *host_uuid);
 void msk_history_entry_free(void *data);
 void msk_history_set_outage_state(MskOutage *outage, MskOutageState state);
 void msk_history_end_outage(MskOutage *outage, MskOutageState state, int64_t at_us,

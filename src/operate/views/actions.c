@@ -16,8 +16,9 @@ static json_t *
 describe(Action action)
 {
     return json_pack("{s:s, s:o, s:o, s:o, s:o}", "command", action.command, "host",
-                     msk_json_text(action.host), "segment", msk_json_text(action.segment), "instance",
-                     msk_json_text(action.instance), "value", msk_json_text(action.value));
+                     msk_json_text(action.host), "segment", msk_json_text(action.segment),
+                     "instance", msk_json_text(action.instance), "value",
+                     msk_json_text(action.value));
 }
 
 /* The line is "masakari-manage NOUN VERB", and then nothing, "--segment SEGMENT", an instance's

@@ -4,7 +4,8 @@
 /*
  * actions: a remedy as data, so that a client can offer it without reading a sentence:
  *
- *   {"command": "host maintenance", "host": "cmp1", "segment": null, "instance": null, "value": "off"}
+ *   {"command": "host maintenance", "host": "cmp1", "segment": null, "instance": null, "value":
+ * "off"}
  *
  * Pure. All results are (transfer full).
  */
@@ -13,7 +14,8 @@
 
 #include <jansson.h>
 
-/** msk_action_json: @command: (nullable) a command line of masakari-manage, as MskHostAdvice has it.
+/** msk_action_json: @command: (nullable) a command line of masakari-manage, as MskHostAdvice has
+ * it.
  *  @host: that the advice is for. Returns: null for NULL. */
 json_t *msk_action_json(const char *command, const char *host);
 

@@ -4,8 +4,10 @@
 MskDownNow
 msk_down_now_of(const MskHistoryTotals *totals)
 {
-    return (MskDownNow){.n_instances = totals->n_down, .n_unlisted = totals->n_unlisted,
-                        .n_left = totals->n_left, .n_silent = totals->n_silent};
+    return (MskDownNow){.n_instances = totals->n_down,
+                        .n_unlisted = totals->n_unlisted,
+                        .n_left = totals->n_left,
+                        .n_silent = totals->n_silent};
 }
 
 static char *
@@ -66,4 +68,3 @@ msk_no_engine_text(const MskHistory *history)
                                                     "not shown here: %" G_GINT64_FORMAT ".",
                                  history->n_unclaimed);
 }
-

@@ -18,11 +18,11 @@ describe_caller(const MskEvent *event)
     const char *user = msk_event_get(event, "user");
 
     return user == NULL ? json_null()
-                        : json_pack("{s:o, s:o, s:o, s:o, s:o}", "user", msk_json_text(user), "project",
-                                    msk_json_text(msk_event_get(event, "project")), "door",
-                                    msk_json_text(msk_event_get(event, "door")), "request_id",
-                                    msk_json_text(msk_event_get(event, "request_id")), "reason",
-                                    msk_json_text(msk_event_get(event, "user_reason")));
+                        : json_pack("{s:o, s:o, s:o, s:o, s:o}", "user", msk_json_text(user),
+                                    "project", msk_json_text(msk_event_get(event, "project")),
+                                    "door", msk_json_text(msk_event_get(event, "door")),
+                                    "request_id", msk_json_text(msk_event_get(event, "request_id")),
+                                    "reason", msk_json_text(msk_event_get(event, "user_reason")));
 }
 
 json_t *
@@ -32,11 +32,13 @@ msk_json_event(const MskEvent *event, MskInstanceNames *names)
     g_autofree char *text = msk_instance_names_event_text(names, event);
 
     return json_pack(
-        "{s:o, s:s, s:o, s:o, s:o, s:o, s:s, s:I, s:o}", "time", msk_json_time(event->at_us), "kind",
-        msk_event_type(event->kind)->name, "host", msk_json_text(msk_event_get(event, "host")),
-        "instance", msk_json_text(instance), "instance_name",
+        "{s:o, s:s, s:o, s:o, s:o, s:o, s:s, s:I, s:o}", "time", msk_json_time(event->at_us),
+        "kind", msk_event_type(event->kind)->name, "host",
+        msk_json_text(msk_event_get(event, "host")), "instance", msk_json_text(instance),
+        "instance_name",
         msk_json_text(instance != NULL ? msk_instance_names_find(names, instance, NULL) : NULL),
-        "notification", msk_json_text(event->notification_uuid), "text", text, "id", (json_int_t) event->id, "caller", describe_caller(event));
+        "notification", msk_json_text(event->notification_uuid), "text", text, "id",
+        (json_int_t) event->id, "caller", describe_caller(event));
 }
 
 GHashTable *
@@ -101,9 +103,13 @@ static bool
 mentions(const MskEvent *event, MskInstanceNames *names, const char *wanted)
 {
     g_autofree char *text = msk_instance_names_event_text(names, event);
-    const char *const fields[] = {text, msk_event_type(event->kind)->name, msk_event_get(event, "host"),
-                                  msk_event_get(event, "instance"), msk_event_get(event, "user"),
-                                  msk_event_get(event, "request_id"), event->notification_uuid};
+    const char *const fields[] = {text,
+                                  msk_event_type(event->kind)->name,
+                                  msk_event_get(event, "host"),
+                                  msk_event_get(event, "instance"),
+                                  msk_event_get(event, "user"),
+                                  msk_event_get(event, "request_id"),
+                                  event->notification_uuid};
 
     for (size_t i = 0; i < G_N_ELEMENTS(fields); i++) {
         g_autofree char *folded = fields[i] != NULL ? g_utf8_casefold(fields[i], -1) : NULL;
@@ -133,7 +139,8 @@ choose_events(const MskHistoryFilter *filter, const GPtrArray *found)
         MskEvent *event = g_ptr_array_index(found, i);
 
         if (!is_repeat[i] &&
-            msk_history_filter_passes(filter, msk_event_get(event, "instance"), msk_event_get(event, "host")) &&
+            msk_history_filter_passes(filter, msk_event_get(event, "instance"),
+                                      msk_event_get(event, "host")) &&
             (wanted == NULL || mentions(event, filter->names, wanted))) {
             g_ptr_array_add(chosen, event);
         }
@@ -169,13 +176,15 @@ msk_view_events(const MskViewQuery *query, GError **error)
     }
     MskEventFilter wanted = {.notification_uuid = query->notification,
                              .host_uuid = filter.host_uuid,
-                             .instance_uuid = msk_history_filter_has_name(&filter) ? NULL : query->instance,
+                             .instance_uuid =
+                                 msk_history_filter_has_name(&filter) ? NULL : query->instance,
                              .kind = query->kind,
                              .since_us = query->since_us,
                              .until_us = query->until_us,
                              .before_id = query->marker};
 
-    for (wanted.limit = filter.limit + FIRST_SURPLUS;; wanted.limit = MIN(wanted.limit * 8, MSK_VIEW_MAX_LIMIT)) {
+    for (wanted.limit = filter.limit + FIRST_SURPLUS;;
+         wanted.limit = MIN(wanted.limit * 8, MSK_VIEW_MAX_LIMIT)) {
         g_autoptr(GPtrArray) found = NULL;
 
         if (msk_store_events_find(query->store, &wanted, &found, error) != MSK_STORE_DONE) {
@@ -186,8 +195,9 @@ msk_view_events(const MskViewQuery *query, GError **error)
         bool has_all = found->len < wanted.limit;
 
         if (has_all || chosen->len > filter.limit || wanted.limit >= MSK_VIEW_MAX_LIMIT) {
-            return describe_page(&filter, chosen,
-                                 has_all ? 0 : ((const MskEvent *) g_ptr_array_index(found, found->len - 1))->id);
+            return describe_page(
+                &filter, chosen,
+                has_all ? 0 : ((const MskEvent *) g_ptr_array_index(found, found->len - 1))->id);
         }
     }
 }

@@ -105,7 +105,8 @@ msk_place_filter_read(const MskViewQuery *query, MskPlaceFilter *ret, GError **e
 
     if ((query->host != NULL &&
          (ret->host = msk_find_machine(store, query->config, query->host, error)) == NULL) ||
-        (query->segment != NULL && (segment = msk_find_segment(store, query->segment, error)) == NULL)) {
+        (query->segment != NULL &&
+         (segment = msk_find_segment(store, query->segment, error)) == NULL)) {
         return false;
     }
     g_autoptr(MskHost) host = ret->host != NULL ? msk_find_host(store, ret->host, NULL) : NULL;

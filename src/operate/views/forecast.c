@@ -382,18 +382,19 @@ describe_verdict(const MskForecastView *self, const MskVerdict *verdict)
         "s:b, s:b, s:o, s:o}",
         "uuid", msk_json_text(instance->uuid), "name", msk_json_text(instance->name), "host",
         msk_json_text(verdict->source->name), "segment",
-        msk_json_text(verdict->source->segment_name), "wanted", msk_forecast_view_wanted(self, verdict),
-        "marked", instance->is_marked, "priority", (json_int_t) instance->priority,
-        "restarted_after_crash", is_restarted_after_crash(verdict), "restarted_after_hang",
-        is_restarted_after_hang(verdict), "outcome", msk_fate_name(verdict->fate), "target",
-        msk_json_text(msk_verdict_target_name(verdict)), "reason",
-        has_reason ? msk_reason_type(verdict->reason)->name : NULL, "text", msk_json_text(text),
-        "local_disk", instance->disk_loss != MSK_DISK_KEPT, "down",
+        msk_json_text(verdict->source->segment_name), "wanted",
+        msk_forecast_view_wanted(self, verdict), "marked", instance->is_marked, "priority",
+        (json_int_t) instance->priority, "restarted_after_crash", is_restarted_after_crash(verdict),
+        "restarted_after_hang", is_restarted_after_hang(verdict), "outcome",
+        msk_fate_name(verdict->fate), "target", msk_json_text(msk_verdict_target_name(verdict)),
+        "reason", has_reason ? msk_reason_type(verdict->reason)->name : NULL, "text",
+        msk_json_text(text), "local_disk", instance->disk_loss != MSK_DISK_KEPT, "down",
         down != NULL ? msk_down_kind_name(down->kind) : NULL, "down_text",
         msk_json_text(down != NULL ? down->text : NULL), "no_heartbeat", may_be_down(self, verdict),
         "protected",
         down == NULL && !may_be_down(self, verdict) && protection_of(verdict) == MSK_FATE_RECOVERED,
-        "verified", is_verified(self, verdict->source), "project", msk_json_text(instance->project), "why", msk_json_text(*why != '\0' ? why : NULL));
+        "verified", is_verified(self, verdict->source), "project", msk_json_text(instance->project),
+        "why", msk_json_text(*why != '\0' ? why : NULL));
 }
 
 static json_t *
@@ -432,8 +433,7 @@ msk_forecast_view_json(const MskForecastView *self)
                                       segment->n_tolerated, "lapse", segment->has_lapse));
     }
     msk_json_put(root, "segments", list);
-    msk_json_put(root, "instances_down",
-                               json_integer(msk_down_list_count(self->down)));
+    msk_json_put(root, "instances_down", json_integer(msk_down_list_count(self->down)));
     msk_json_put(root, "instances_left_down", json_integer(self->n_left));
     msk_json_put(root, "engines", json_integer(self->engines->n_engines));
     return root;
@@ -523,7 +523,8 @@ msk_view_what_if(const MskViewQuery *query, GError **error)
 {
     g_auto(MskForecastView) self = {0};
 
-    return msk_forecast_view_read_what_if(query, &self, error) ? msk_forecast_view_json(&self) : NULL;
+    return msk_forecast_view_read_what_if(query, &self, error) ? msk_forecast_view_json(&self)
+                                                               : NULL;
 }
 
 /* ---- instances --------------------------------------------------------------------------- */
@@ -534,14 +535,15 @@ compare_names(const void *a, const void *b)
     const MskVerdict *left = a;
     const MskVerdict *right = b;
 
-    return left->source != right->source
-               ? strverscmp(left->source->name, right->source->name)
-               : strverscmp(msk_instance_shown_name(left->instance), msk_instance_shown_name(right->instance));
+    return left->source != right->source ? strverscmp(left->source->name, right->source->name)
+                                         : strverscmp(msk_instance_shown_name(left->instance),
+                                                      msk_instance_shown_name(right->instance));
 }
 
 /* @host, @segment: (nullable) */
 static void
-choose_shown(MskForecastView *self, const MskHost *host, const MskSegment *segment, bool only_unprotected)
+choose_shown(MskForecastView *self, const MskHost *host, const MskSegment *segment,
+             bool only_unprotected)
 {
     unsigned n = 0;
 
@@ -587,5 +589,6 @@ msk_view_instances(const MskViewQuery *query, GError **error)
 {
     g_auto(MskForecastView) self = {0};
 
-    return msk_forecast_view_read_instances(query, &self, error) ? msk_forecast_view_json(&self) : NULL;
+    return msk_forecast_view_read_instances(query, &self, error) ? msk_forecast_view_json(&self)
+                                                                 : NULL;
 }

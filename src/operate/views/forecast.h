@@ -33,15 +33,18 @@ typedef struct {
 } MskForecastView;
 
 /* @self: (out) zeroed before; clear it also after a failure. */
-bool msk_forecast_view_read_what_if(const MskViewQuery *query, MskForecastView *self, GError **error);
-bool msk_forecast_view_read_instances(const MskViewQuery *query, MskForecastView *self, GError **error);
+bool msk_forecast_view_read_what_if(const MskViewQuery *query, MskForecastView *self,
+                                    GError **error);
+bool msk_forecast_view_read_instances(const MskViewQuery *query, MskForecastView *self,
+                                      GError **error);
 void msk_forecast_view_clear(MskForecastView *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskForecastView, msk_forecast_view_clear)
 
 /** msk_forecast_view_json: Returns: (transfer full) */
 json_t *msk_forecast_view_json(const MskForecastView *self);
 
-/** msk_forecast_view_why: Returns: (transfer full) all that keeps the instance from being protected, or "". */
+/** msk_forecast_view_why: Returns: (transfer full) all that keeps the instance from being
+ * protected, or "". */
 char *msk_forecast_view_why(const MskForecastView *self, const MskVerdict *verdict);
 /** msk_forecast_view_wanted: Returns: (static) "running", "stopped" or "error". */
 const char *msk_forecast_view_wanted(const MskForecastView *self, const MskVerdict *verdict);

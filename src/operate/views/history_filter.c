@@ -22,7 +22,8 @@ find_removed(MskStore *store, const char *name)
     for (unsigned i = 0; i < events->len; i++) {
         const MskEvent *event = g_ptr_array_index(events, i);
 
-        if (g_strcmp0(msk_event_get(event, "host"), name) == 0 || g_strcmp0(event->host_uuid, name) == 0) {
+        if (g_strcmp0(msk_event_get(event, "host"), name) == 0 ||
+            g_strcmp0(event->host_uuid, name) == 0) {
             return g_strdup(event->host_uuid);
         }
     }
@@ -35,7 +36,9 @@ find_host_uuid(MskStore *store, const char *name, GError **error)
     g_autoptr(GError) unknown = NULL;
     g_autoptr(MskHost) host = msk_find_host(store, name, &unknown);
     char *uuid = host != NULL ? g_strdup(host->uuid)
-                 : g_error_matches(unknown, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE) ? find_removed(store, name) : NULL;
+                 : g_error_matches(unknown, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE)
+                     ? find_removed(store, name)
+                     : NULL;
 
     if (uuid == NULL) {
         g_propagate_error(error, g_steal_pointer(&unknown));
@@ -51,8 +54,10 @@ msk_history_filter_read(const MskViewQuery *query, MskHistoryFilter *ret, GError
     ret->query = query;
     ret->limit = query->limit != 0 ? query->limit : DEFAULT_LIMIT;
     ret->names = msk_instance_names_new(query->is_live ? query->config : NULL, store);
-    return (query->host == NULL || (ret->host_uuid = find_host_uuid(store, query->host, error)) != NULL) &&
-           (query->segment == NULL || (ret->segment = msk_find_segment(store, query->segment, error)) != NULL);
+    return (query->host == NULL ||
+            (ret->host_uuid = find_host_uuid(store, query->host, error)) != NULL) &&
+           (query->segment == NULL ||
+            (ret->segment = msk_find_segment(store, query->segment, error)) != NULL);
 }
 
 void
@@ -75,9 +80,10 @@ msk_history_filter_passes(const MskHistoryFilter *self, const char *uuid, const 
     const char *wanted = self->query->instance;
 
     return wanted == NULL ||
-           (uuid != NULL && (g_ascii_strcasecmp(uuid, wanted) == 0 ||
-                             (msk_history_filter_has_name(self) &&
-                              g_strcmp0(msk_instance_names_find(self->names, uuid, host), wanted) == 0)));
+           (uuid != NULL &&
+            (g_ascii_strcasecmp(uuid, wanted) == 0 ||
+             (msk_history_filter_has_name(self) &&
+              g_strcmp0(msk_instance_names_find(self->names, uuid, host), wanted) == 0)));
 }
 
 /* An unknown name is no error: an instance that has never failed is in no row. */
@@ -108,5 +114,6 @@ msk_history_filter_page(const MskHistoryFilter *self, const char *row, json_t *r
     g_autofree char *marker = next != 0 ? g_strdup_printf("%" G_GINT64_FORMAT, next) : NULL;
     g_autofree char *note = json_array_size(rows) == 0 ? explain_no_match(self, row) : NULL;
 
-    return json_pack("{s:o, s:s?, s:o}", key, rows, "next_marker", marker, "note", msk_json_text(note));
+    return json_pack("{s:o, s:s?, s:o}", key, rows, "next_marker", marker, "note",
+                     msk_json_text(note));
 }

@@ -24,6 +24,7 @@ bool msk_history_filter_has_name(const MskHistoryFilter *self);
 /** msk_history_filter_passes: @uuid: (nullable) of an instance. @host: (nullable) its name. */
 bool msk_history_filter_passes(const MskHistoryFilter *self, const char *uuid, const char *host);
 
-/** msk_history_filter_page: @row: "event", for the note. @rows: (transfer full) @next: the marker of
- *  the next page, or 0. Returns: (transfer full) the view's JSON. */
-json_t *msk_history_filter_page(const MskHistoryFilter *self, const char *row, json_t *rows, int64_t next);
+/** msk_history_filter_page: @row: "event", for the note. @rows: (transfer full) @next: the marker
+ * of the next page, or 0. Returns: (transfer full) the view's JSON. */
+json_t *msk_history_filter_page(const MskHistoryFilter *self, const char *row, json_t *rows,
+                                int64_t next);

@@ -48,7 +48,8 @@ needs_mention(const MskHostsView *self, const MskHostRecord *status)
 {
     return !msk_host_is_alive(status) || msk_host_lacks_storage(status) ||
            status->storage.blocked_at.us != 0 || status->evidence.refuted_at.us != 0 ||
-           g_hash_table_contains(self->down, status->host->uuid) || msk_hosts_view_lacks_heartbeat(self, status);
+           g_hash_table_contains(self->down, status->host->uuid) ||
+           msk_hosts_view_lacks_heartbeat(self, status);
 }
 
 const GPtrArray *
@@ -246,7 +247,8 @@ count_down(const MskHostsView *self)
             msk_down_list_add_records(down, records);
         }
         msk_down_list_add_host(down, status, running);
-        n_silent += msk_hosts_view_lacks_heartbeat(self, status) && (running == NULL || running->len > 0);
+        n_silent +=
+            msk_hosts_view_lacks_heartbeat(self, status) && (running == NULL || running->len > 0);
     }
     return (MskDownNow){.n_instances = msk_down_list_count(down),
                         .n_unlisted = down->n_unlisted,
@@ -285,14 +287,14 @@ msk_hosts_view_read(const MskViewQuery *query, MskHostsView *self, GError **erro
     self->instances = g_ptr_array_new_with_free_func(free_instances);
     if (msk_store_host_overview(store, &self->overview, error) != MSK_STORE_DONE ||
         msk_store_host_records(store, NULL, &self->hosts, error) != MSK_STORE_DONE ||
-        !msk_view_count_engines(store, &self->n_engines, error) ||
-        !read_down(self, store, error) || !choose_hosts(self->hosts, query, error) ||
-        !read_findings(self, store, error) ||
+        !msk_view_count_engines(store, &self->n_engines, error) || !read_down(self, store, error) ||
+        !choose_hosts(self->hosts, query, error) || !read_findings(self, store, error) ||
         !msk_protection_view_read(query, self->hosts, &self->protection, error) ||
- ((!self->is_chosen || !query->is_live) && !read_history(self, store, error))) {
+        ((!self->is_chosen || !query->is_live) && !read_history(self, store, error))) {
         return false;
     }
-    g_autoptr(MskOperatorContext) opened = query->is_live ? read_heartbeats(self, query->config, store) : NULL;
+    g_autoptr(MskOperatorContext) opened =
+        query->is_live ? read_heartbeats(self, query->config, store) : NULL;
     unsigned n_healthy = 0;
     unsigned n_with_findings = 0; /* of those */
 
@@ -343,11 +345,12 @@ describe_down(const MskHostsView *self, const GPtrArray *rows)
     for (unsigned i = 0; rows != NULL && i < rows->len; i++) {
         const MskInstanceRecord *row = g_ptr_array_index(rows, i);
 
-        msk_json_push(all, json_pack("{s:o, s:o, s:s, s:o, s:o}", "uuid", msk_json_text(row->uuid),
-                                     "name", msk_json_text(msk_instance_names_find(self->names, row->uuid, NULL)), "state",
-                                     msk_down_shown_name(row), "since",
-                                     msk_json_time(msk_to_wall(row->since, row->ahead_us).wall_us),
-                                     "reason", msk_json_text(msk_down_describe(row))));
+        msk_json_push(
+            all, json_pack("{s:o, s:o, s:s, s:o, s:o}", "uuid", msk_json_text(row->uuid), "name",
+                           msk_json_text(msk_instance_names_find(self->names, row->uuid, NULL)),
+                           "state", msk_down_shown_name(row), "since",
+                           msk_json_time(msk_to_wall(row->since, row->ahead_us).wall_us), "reason",
+                           msk_json_text(msk_down_describe(row))));
     }
     return all;
 }
@@ -392,18 +395,20 @@ describe_host(const MskHostsView *self, const MskHostRecord *status, const GPtrA
         msk_json_text(status->cause), "notification", status->notification_uuid, "instances", uuids,
         "waits_for", status->wish.is_cancelled ? NULL : status->waits_for, "reason",
         msk_json_text(advice.waits_for), "until", msk_json_time(until.wall_us), "advice",
-        advice.advice, "command", msk_json_text(advice.command), "down",
-        describe_down(self, down), "missing_since",
-        msk_json_time(msk_to_wall(missing_since, status->ahead_us).wall_us), "storage",
-        describe_storage(status), "no_heartbeat", msk_hosts_view_lacks_heartbeat(self, status), "unreported",
-        status->evidence.is_unreported, "may_run_twice", status->evidence.refuted_at.us != 0,
-        "verified", msk_hosts_view_is_verified(self, status), "findings",
+        advice.advice, "command", msk_json_text(advice.command), "down", describe_down(self, down),
+        "missing_since", msk_json_time(msk_to_wall(missing_since, status->ahead_us).wall_us),
+        "storage", describe_storage(status), "no_heartbeat",
+        msk_hosts_view_lacks_heartbeat(self, status), "unreported", status->evidence.is_unreported,
+        "may_run_twice", status->evidence.refuted_at.us != 0, "verified",
+        msk_hosts_view_is_verified(self, status), "findings",
         msk_open_findings_json(msk_hosts_view_findings(self, status)));
 
     msk_json_put(host, "failure_id", msk_json_text(failure_id));
     msk_json_put(host, "action", msk_action_json(advice.command, status->host->name));
     msk_json_put(host, "urgent", json_boolean(advice.advice != NULL && advice.instances_wait));
-    msk_json_put(host, "protection", msk_protection_json(g_hash_table_lookup(self->protection.of_host, status->host->uuid)));
+    msk_json_put(
+        host, "protection",
+        msk_protection_json(g_hash_table_lookup(self->protection.of_host, status->host->uuid)));
     return host;
 }
 
@@ -421,7 +426,8 @@ msk_view_hosts(const MskViewQuery *query, GError **error)
         const MskHostRecord *status = g_ptr_array_index(self.hosts, i);
         const GPtrArray *down = g_hash_table_lookup(self.down, status->host->uuid);
 
-        msk_json_push(hosts, describe_host(&self, status, msk_hosts_view_instances(&self, i), down));
+        msk_json_push(hosts,
+                      describe_host(&self, status, msk_hosts_view_instances(&self, i), down));
     }
     return json_pack("{s:i, s:i, s:i, s:i, s:o, s:o, s:b, s:o}", "engines", self.n_engines,
                      "instances_down", self.down_now.n_instances, "hosts_not_counted",
@@ -438,7 +444,8 @@ msk_view_one_host(const MskViewQuery *query, GError **error)
     json_t *host = json_array_get(json_object_get(root, "hosts"), 0);
 
     if (root != NULL && host == NULL) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND, "host %s has just been removed", query->host);
+        g_set_error(error, MSK_ERROR, MSK_ERROR_NOT_FOUND, "host %s has just been removed",
+                    query->host);
     }
     if (host == NULL) {
         return NULL;

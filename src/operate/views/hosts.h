@@ -25,8 +25,8 @@ typedef struct {
     MskProtectionView protection;
     MskHistory *history; /* (nullable) of the last day */
     MskDownNow down_now;
-    bool is_chosen;  /* the query names hosts or a segment */
-    unsigned n_left; /* see msk_history_count_left() */
+    bool is_chosen;   /* the query names hosts or a segment */
+    unsigned n_left;  /* see msk_history_count_left() */
     unsigned n_shown; /* by a text, which sums up the healthy hosts of a large cloud */
     unsigned n_engines;
     char *failure; /* (nullable) why instances are not known */
@@ -39,7 +39,8 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHostsView, msk_hosts_view_clear)
 
 /** msk_hosts_view_instances: Returns: (nullable) (element-type MskInstance) of the host at @i. */
 const GPtrArray *msk_hosts_view_instances(const MskHostsView *self, unsigned i);
-/** msk_hosts_view_findings: Returns: (element-type MskFinding) those that name the host, the gravest first. */
+/** msk_hosts_view_findings: Returns: (element-type MskFinding) those that name the host, the
+ * gravest first. */
 const GPtrArray *msk_hosts_view_findings(const MskHostsView *self, const MskHostRecord *status);
 bool msk_hosts_view_lacks_heartbeat(const MskHostsView *self, const MskHostRecord *status);
 bool msk_hosts_view_is_verified(const MskHostsView *self, const MskHostRecord *status);

@@ -50,8 +50,8 @@ msk_monitors_view_read(const MskViewQuery *query, MskMonitorsView *self, GError 
         return false;
     }
     if (msk_store_host_list(query->store, NULL, NULL, &self->hosts, error) != MSK_STORE_DONE ||
-        (self->watch = msk_watch_read(query->store, query->config, &(MskFacts){.hosts = self->hosts},
-                                      error)) == NULL) {
+        (self->watch = msk_watch_read(query->store, query->config,
+                                      &(MskFacts){.hosts = self->hosts}, error)) == NULL) {
         return msk_command_failed(error);
     }
     self->senders = g_ptr_array_new();
@@ -162,8 +162,8 @@ describe(const MskMonitorsView *self)
     for (unsigned i = 0; i < self->unverified->len; i++) {
         msk_json_push(unverified, msk_json_text(g_ptr_array_index(self->unverified, i)));
     }
-    return json_pack("{s:o, s:o, s:o}", "monitors", monitors, "apis", apis,
-                                   "not_verified", unverified);
+    return json_pack("{s:o, s:o, s:o}", "monitors", monitors, "apis", apis, "not_verified",
+                     unverified);
 }
 
 json_t *

@@ -19,7 +19,8 @@ bool msk_monitors_view_read(const MskViewQuery *query, MskMonitorsView *self, GE
 void msk_monitors_view_clear(MskMonitorsView *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskMonitorsView, msk_monitors_view_clear)
 
-/** msk_sender_shown_name: Returns: (owned by @sender) its host, or else the name under which it checks in. */
+/** msk_sender_shown_name: Returns: (owned by @sender) its host, or else the name under which it
+ * checks in. */
 const char *msk_sender_shown_name(const MskSender *sender);
 /** msk_sender_shown_state: Returns: (static) "ok", "silent" and so on. */
 const char *msk_sender_shown_state(const MskSender *sender);

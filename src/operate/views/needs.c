@@ -35,23 +35,27 @@ add(Search *self, Need need)
     if (self->needs.n++ >= MSK_MAX_NEEDS) {
         return;
     }
-    const MskHostRecord *record = need.host != NULL ? g_hash_table_lookup(self->records, need.host) : NULL;
+    const MskHostRecord *record =
+        need.host != NULL ? g_hash_table_lookup(self->records, need.host) : NULL;
     g_autofree char *failure_id = record != NULL ? msk_host_failure_id(record) : NULL;
-    g_autofree char *text = need.text != NULL ? msk_instance_names_put_in(self->view->names, need.text) : NULL;
+    g_autofree char *text =
+        need.text != NULL ? msk_instance_names_put_in(self->view->names, need.text) : NULL;
     json_t *actions = need.finding != NULL ? msk_finding_actions_json(need.finding) : json_array();
 
     if (need.command != NULL) {
         msk_json_push(actions, msk_action_json(need.command, need.host));
     }
-    msk_json_push(self->needs.list,
-                  json_pack("{s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "kind", need.kind, "level",
-                            msk_finding_level_name(need.level), "title", msk_json_text(need.title), "text",
-                            msk_json_text(text), "advice", msk_json_text(need.advice), "command",
-                            msk_json_text(need.command), "actions", actions, "host", msk_json_text(need.host),
-                            "segment", msk_json_text(record != NULL ? msk_host_segment_name(record) : need.segment),
-                            "instance", msk_json_text(need.instance), "finding",
-                            msk_json_text(need.finding != NULL ? need.finding->name : NULL), "failure_id",
-                            msk_json_text(failure_id), "since", msk_json_time(need.since_us)));
+    msk_json_push(
+        self->needs.list,
+        json_pack("{s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "kind",
+                  need.kind, "level", msk_finding_level_name(need.level), "title",
+                  msk_json_text(need.title), "text", msk_json_text(text), "advice",
+                  msk_json_text(need.advice), "command", msk_json_text(need.command), "actions",
+                  actions, "host", msk_json_text(need.host), "segment",
+                  msk_json_text(record != NULL ? msk_host_segment_name(record) : need.segment),
+                  "instance", msk_json_text(need.instance), "finding",
+                  msk_json_text(need.finding != NULL ? need.finding->name : NULL), "failure_id",
+                  msk_json_text(failure_id), "since", msk_json_time(need.since_us)));
 }
 
 /* Returns: (nullable) */
@@ -73,9 +77,11 @@ first_down(const MskHistoryEntry *entry)
 static bool
 is_planned_reboot(const MskHostsView *view, const MskHistoryEntry *entry)
 {
-    const MskHostCounts *counts = g_hash_table_lookup(view->protection.forecast->hosts, entry->host_uuid);
+    const MskHostCounts *counts =
+        g_hash_table_lookup(view->protection.forecast->hosts, entry->host_uuid);
 
-    return entry->may_be_planned && entry->outages->len == 0 && counts != NULL && counts->n[MSK_COUNT_RUNNING] == 0;
+    return entry->may_be_planned && entry->outages->len == 0 && counts != NULL &&
+           counts->n[MSK_COUNT_RUNNING] == 0;
 }
 
 static void
@@ -92,15 +98,18 @@ add_failures(Search *self, MskFindingLevel level)
         }
         g_autofree char *title = msk_report_title(entry, self->view->names);
         const MskOutage *outage = first_down(entry);
-        bool is_of_instance = outage != NULL && (entry->failure == MSK_FAILURE_CRASH || entry->failure == MSK_FAILURE_HANG);
+        bool is_of_instance = outage != NULL && (entry->failure == MSK_FAILURE_CRASH ||
+                                                 entry->failure == MSK_FAILURE_HANG);
 
         if (!is_of_instance) {
             g_hash_table_add(self->needs.hosts, entry->host);
         }
-        add(self, (Need){is_of_instance ? "instance" : "host", level, title,
-                         .text = entry->waits_for != NULL || outage == NULL ? entry->waits_for : outage->reason,
-                         .advice = entry->advice, .command = entry->command, .host = entry->host,
-                         .instance = is_of_instance ? outage->uuid : NULL, .since_us = entry->start_us});
+        add(self,
+            (Need){is_of_instance ? "instance" : "host", level, title,
+                   .text = entry->waits_for != NULL || outage == NULL ? entry->waits_for
+                                                                      : outage->reason,
+                   .advice = entry->advice, .command = entry->command, .host = entry->host,
+                   .instance = is_of_instance ? outage->uuid : NULL, .since_us = entry->start_us});
     }
 }
 
@@ -118,13 +127,15 @@ add_hosts_to_return(Search *self)
         }
         g_auto(MskHostAdvice) advice = msk_host_advise(record, self->view->overview.pauses);
         g_autofree char *name = msk_quoted(record->host->name);
-        g_autofree char *title = g_strdup_printf("Host %s is %s", name,
-                                                 state == MSK_HOST_DOWN ? "down" : "up again, but not in service");
+        g_autofree char *title =
+            g_strdup_printf("Host %s is %s", name,
+                            state == MSK_HOST_DOWN ? "down" : "up again, but not in service");
 
-        add(self, (Need){"host", MSK_FINDING_WARNING, title,
-                         .text = advice.waits_for != NULL ? advice.waits_for : record->cause,
-                         .advice = advice.advice, .command = advice.command, .host = record->host->name,
-                         .since_us = msk_to_wall(record->since, record->ahead_us).wall_us});
+        add(self,
+            (Need){"host", MSK_FINDING_WARNING, title,
+                   .text = advice.waits_for != NULL ? advice.waits_for : record->cause,
+                   .advice = advice.advice, .command = advice.command, .host = record->host->name,
+                   .since_us = msk_to_wall(record->since, record->ahead_us).wall_us});
     }
 }
 
@@ -132,8 +143,9 @@ add_hosts_to_return(Search *self)
 static bool
 repeats_host(const Search *self, const MskFinding *finding)
 {
-    static const MskFindingKind kinds[] = {MSK_FOUND_HOST_SILENT, MSK_FOUND_HOST_DOWN, MSK_FOUND_MAY_RUN_TWICE,
-                                           MSK_FOUND_RECOVERY_HELD, MSK_FOUND_STORAGE_LOST, MSK_FOUND_STORAGE_FAILED};
+    static const MskFindingKind kinds[] = {MSK_FOUND_HOST_SILENT,   MSK_FOUND_HOST_DOWN,
+                                           MSK_FOUND_MAY_RUN_TWICE, MSK_FOUND_RECOVERY_HELD,
+                                           MSK_FOUND_STORAGE_LOST,  MSK_FOUND_STORAGE_FAILED};
 
     for (size_t i = 0; finding->host != NULL && i < G_N_ELEMENTS(kinds); i++) {
         if (g_str_equal(finding->name, msk_finding_type(kinds[i])->name)) {
@@ -149,16 +161,21 @@ add_findings(Search *self, const GPtrArray *findings, MskFindingLevel level)
     for (unsigned i = 0; i < findings->len; i++) {
         const MskFinding *finding = g_ptr_array_index(findings, i);
 
-        if (finding->level != level || finding->acknowledged_by != NULL || repeats_host(self, finding)) {
+        if (finding->level != level || finding->acknowledged_by != NULL ||
+            repeats_host(self, finding)) {
             continue;
         }
         const char *place = finding->host != NULL ? finding->host : finding->segment;
         g_autofree char *quoted = place != NULL ? msk_quoted(place) : NULL;
         g_autofree char *title = g_strconcat(finding->name,
-                                             place == NULL ? "" : finding->host != NULL ? " on " : " in segment ", quoted, NULL);
+                                             place == NULL           ? ""
+                                             : finding->host != NULL ? " on "
+                                                                     : " in segment ",
+                                             quoted, NULL);
 
-        add(self, (Need){"finding", level, title, finding->text, finding->remedy, .host = finding->host,
-                         .segment = finding->segment, .finding = finding, .since_us = finding->since.wall_us});
+        add(self, (Need){"finding", level, title, finding->text, finding->remedy,
+                         .host = finding->host, .segment = finding->segment, .finding = finding,
+                         .since_us = finding->since.wall_us});
     }
 }
 
@@ -166,7 +183,8 @@ MskNeeds
 msk_needs_find(const MskHostsView *view, const GPtrArray *findings)
 {
     g_autoptr(GHashTable) records = g_hash_table_new(g_str_hash, g_str_equal);
-    Search search = {view, records, {.list = json_array(), .hosts = g_hash_table_new(g_str_hash, g_str_equal)}};
+    Search search = {
+        view, records, {.list = json_array(), .hosts = g_hash_table_new(g_str_hash, g_str_equal)}};
 
     for (unsigned i = 0; i < view->hosts->len; i++) {
         MskHostRecord *record = g_ptr_array_index(view->hosts, i);

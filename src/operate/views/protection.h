@@ -17,14 +17,15 @@ typedef struct {
 
 /** msk_protection_of: @has_lapse: the host's instances would not be evacuated. @has_restart_lapse:
  *  they would not be restarted after a crash. Pure. */
-MskProtection msk_protection_of(const MskHostCounts *counts, bool has_lapse, bool has_restart_lapse);
+MskProtection msk_protection_of(const MskHostCounts *counts, bool has_lapse,
+                                bool has_restart_lapse);
 unsigned msk_protection_total(const MskProtection *self);
 /** msk_protection_json: @self: (nullable) */
 json_t *msk_protection_json(const MskProtection *self);
 
 typedef struct {
     MskStoredForecast *forecast; /* without hosts if it is too old */
-    GHashTable *of_host;         /* a uuid of @forecast to its MskProtection, unless it has failed */
+    GHashTable *of_host; /* a uuid of @forecast to its MskProtection, unless it has failed */
 } MskProtectionView;
 
 /** msk_protection_view_read: @hosts: (element-type MskHostRecord) @ret: (out) zeroed before; clear

@@ -41,11 +41,11 @@ static json_t *
 describe(const MskSegment *segment, const Members *members, bool is_paused)
 {
     return json_pack("{s:o, s:o, s:b, s:b, s:o, s:O, s:O, s:i, s:o}", "name",
-                            msk_json_text(segment->name), "uuid", msk_json_text(segment->uuid),
-                            "enabled", segment->enabled, "paused", is_paused, "recovery_method",
-                            msk_json_text(segment->recovery_method), "hosts", members->names,
-                            "reserved", members->reserved, "in_service", members->n_in_service,
-                            "description", msk_json_text(segment->description));
+                     msk_json_text(segment->name), "uuid", msk_json_text(segment->uuid), "enabled",
+                     segment->enabled, "paused", is_paused, "recovery_method",
+                     msk_json_text(segment->recovery_method), "hosts", members->names, "reserved",
+                     members->reserved, "in_service", members->n_in_service, "description",
+                     msk_json_text(segment->description));
 }
 
 json_t *
@@ -87,9 +87,8 @@ msk_view_segments(const MskViewQuery *query, GError **error)
         if ((chosen == NULL || g_str_equal(chosen->uuid, segment->uuid)) &&
             (host == NULL || g_str_equal(host->failover_segment_id, segment->uuid))) {
             msk_json_push(rows, describe(segment, members_of(members, segment->uuid),
-                        msk_pause_find(overview.pauses, segment->uuid) != NULL));
+                                         msk_pause_find(overview.pauses, segment->uuid) != NULL));
         }
     }
     return json_pack("{s:o}", "segments", rows);
 }
-

@@ -25,7 +25,9 @@ count_down_by_host(const MskDownList *down)
     while (g_hash_table_iter_next(&iter, NULL, &value)) {
         char *uuid = (char *) (uintptr_t) ((const MskDownInstance *) value)->host_uuid; /* a key */
 
-        g_hash_table_insert(counts, uuid, GUINT_TO_POINTER(GPOINTER_TO_UINT(g_hash_table_lookup(counts, uuid)) + 1));
+        g_hash_table_insert(
+            counts, uuid,
+            GUINT_TO_POINTER(GPOINTER_TO_UINT(g_hash_table_lookup(counts, uuid)) + 1));
     }
     return counts;
 }
@@ -41,17 +43,21 @@ describe_down(const MskHostsView *view)
 
     for (unsigned i = 0; i < view->history->entries->len; i++) {
         const MskHistoryEntry *entry = g_ptr_array_index(view->history->entries, i);
-        const MskHostCounts *counts = g_hash_table_lookup(view->protection.forecast->hosts, entry->host_uuid);
+        const MskHostCounts *counts =
+            g_hash_table_lookup(view->protection.forecast->hosts, entry->host_uuid);
 
-        if (entry->host_state == MSK_ENTRY_HOST_FAILED && entry->is_host_missing && !entry->is_listed && counts != NULL) {
+        if (entry->host_state == MSK_ENTRY_HOST_FAILED && entry->is_host_missing &&
+            !entry->is_listed && counts != NULL) {
             n_estimated += counts->n[MSK_COUNT_RUNNING];
-            down.n_unlisted -= down.n_unlisted > 0 && entry->may_be_planned && counts->n[MSK_COUNT_RUNNING] == 0;
+            down.n_unlisted -=
+                down.n_unlisted > 0 && entry->may_be_planned && counts->n[MSK_COUNT_RUNNING] == 0;
         }
     }
     g_autofree char *text = msk_down_now_text(down);
 
-    return json_pack("{s:i, s:i, s:i, s:i, s:i, s:s}", "instances", down.n_instances, "hosts_not_counted",
-                     down.n_unlisted, "estimated", n_estimated, "hosts_silent", down.n_silent, "left_down", down.n_left, "text", text);
+    return json_pack("{s:i, s:i, s:i, s:i, s:i, s:s}", "instances", down.n_instances,
+                     "hosts_not_counted", down.n_unlisted, "estimated", n_estimated, "hosts_silent",
+                     down.n_silent, "left_down", down.n_left, "text", text);
 }
 
 /* ---- what is protected ------------------------------------------------------------------- */
@@ -84,8 +90,10 @@ sum_up_protection(const MskHostsView *view)
         const MskProtection *one = g_hash_table_lookup(of_host, record->host->uuid);
 
         add_protection(&cover.sum, one);
-        cover.n_unknown += one == NULL && record->state == MSK_HOST_IN_SERVICE && msk_host_is_alive(record) && !record->wish.maintenance;
-        cover.n_unverified += one != NULL && one->n_protected > 0 && !msk_hosts_view_is_verified(view, record);
+        cover.n_unknown += one == NULL && record->state == MSK_HOST_IN_SERVICE &&
+                           msk_host_is_alive(record) && !record->wish.maintenance;
+        cover.n_unverified +=
+            one != NULL && one->n_protected > 0 && !msk_hosts_view_is_verified(view, record);
     }
     add_protection(&cover.sum, g_hash_table_lookup(of_host, MSK_IN_NO_SEGMENT));
     return cover;
@@ -99,25 +107,31 @@ judge_protection(const MskHostsView *view, const Cover *cover, GString *text)
     unsigned n = msk_protection_total(sum) - sum->n_excluded;
 
     if (view->n_engines == 0 || view->hosts->len == 0) {
-        g_string_append(text, view->n_engines == 0 ? "Nothing is protected: no masakari-engine is running."
-                                                   : "Nothing is protected: no segment has a host.");
+        g_string_append(text, view->n_engines == 0
+                                  ? "Nothing is protected: no masakari-engine is running."
+                                  : "Nothing is protected: no segment has a host.");
         return "unprotected";
     }
     if (!view->basis.are_current || g_hash_table_size(view->protection.of_host) == 0) {
-        g_string_append(text, view->basis.are_current ? "Not known: the engine has no forecast for the hosts in service yet."
-                                                      : "Not known: no engine runs the checks; see [checks] interval.");
+        g_string_append(text,
+                        view->basis.are_current
+                            ? "Not known: the engine has no forecast for the hosts in service yet."
+                            : "Not known: no engine runs the checks; see [checks] interval.");
         return "unknown";
     }
-    g_string_append_printf(text, "%u of %u instance%s protected.", sum->n_protected, n, n == 1 ? " is" : "s are");
+    g_string_append_printf(text, "%u of %u instance%s protected.", sum->n_protected, n,
+                           n == 1 ? " is" : "s are");
     if (sum->n_excluded > 0) {
-        g_string_append_printf(text, " %u more %s excluded.", sum->n_excluded, sum->n_excluded == 1 ? "is" : "are");
+        g_string_append_printf(text, " %u more %s excluded.", sum->n_excluded,
+                               sum->n_excluded == 1 ? "is" : "are");
     }
     if (cover->n_unknown > 0) {
-        g_string_append_printf(text, " The instances of %u host%s are not known.", cover->n_unknown, cover->n_unknown == 1 ? "" : "s");
+        g_string_append_printf(text, " The instances of %u host%s are not known.", cover->n_unknown,
+                               cover->n_unknown == 1 ? "" : "s");
     }
     if (cover->n_unverified > 0) {
-        g_string_append_printf(text, " %u host%s not verified by a monitor's check-in.", cover->n_unverified,
-                               cover->n_unverified == 1 ? " is" : "s are");
+        g_string_append_printf(text, " %u host%s not verified by a monitor's check-in.",
+                               cover->n_unverified, cover->n_unverified == 1 ? " is" : "s are");
     }
     if (sum->n_protected < n) {
         return sum->n_protected + sum->n_uncertain == 0 ? "unprotected" : "partial";
@@ -157,18 +171,21 @@ gravest_level(const GPtrArray *findings)
 }
 
 static json_t *
-describe_host(const MskHostsView *view, const MskHostRecord *record, const MskNeeds *needs, GHashTable *down)
+describe_host(const MskHostsView *view, const MskHostRecord *record, const MskNeeds *needs,
+              GHashTable *down)
 {
     const MskHost *host = record->host;
     const MskProtection *one = g_hash_table_lookup(view->protection.of_host, host->uuid);
     g_autofree char *failure_id = msk_host_failure_id(record);
 
-    return json_pack("{s:o, s:s, s:b, s:b, s:b, s:b, s:s?, s:s?, s:i, s:o?, s:o?, s:o?}", "name", msk_json_text(host->name),
-                     "state", msk_host_state_name(msk_host_record_shown_state(record)), "reserved", host->reserved,
-                     "missing", !msk_host_is_alive(record), "verified", msk_hosts_view_is_verified(view, record),
-                     "needs_operator", g_hash_table_contains(needs->hosts, host->name), "finding",
-                     gravest_level(msk_hosts_view_findings(view, record)), "failure_id", failure_id, "down",
-                     GPOINTER_TO_UINT(g_hash_table_lookup(down, host->uuid)), "instances",
+    return json_pack("{s:o, s:s, s:b, s:b, s:b, s:b, s:s?, s:s?, s:i, s:o?, s:o?, s:o?}", "name",
+                     msk_json_text(host->name), "state",
+                     msk_host_state_name(msk_host_record_shown_state(record)), "reserved",
+                     host->reserved, "missing", !msk_host_is_alive(record), "verified",
+                     msk_hosts_view_is_verified(view, record), "needs_operator",
+                     g_hash_table_contains(needs->hosts, host->name), "finding",
+                     gravest_level(msk_hosts_view_findings(view, record)), "failure_id", failure_id,
+                     "down", GPOINTER_TO_UINT(g_hash_table_lookup(down, host->uuid)), "instances",
                      one != NULL ? json_integer(msk_protection_total(one)) : NULL, "protected",
                      one != NULL ? json_integer(one->n_protected) : NULL, "unprotected",
                      one != NULL ? json_integer(one->n_unprotected) : NULL);
@@ -177,7 +194,8 @@ describe_host(const MskHostsView *view, const MskHostRecord *record, const MskNe
 static int
 compare_names(const void *a, const void *b)
 {
-    return strverscmp((*(MskHostRecord *const *) a)->host->name, (*(MskHostRecord *const *) b)->host->name);
+    return strverscmp((*(MskHostRecord *const *) a)->host->name,
+                      (*(MskHostRecord *const *) b)->host->name);
 }
 
 static json_t *
@@ -193,9 +211,12 @@ describe_segments(const MskHostsView *view, const GPtrArray *segments, const Msk
         json_t *list = json_array();
 
         g_hash_table_insert(lists, segment->uuid, list);
-        msk_json_push(all, json_pack("{s:o, s:b, s:b, s:o, s:o}", "name", msk_json_text(segment->name), "enabled",
-                                     segment->enabled, "paused", msk_pause_find(view->overview.pauses, segment->uuid) != NULL,
-                                     "recovery_method", msk_json_text(segment->recovery_method), "hosts", list));
+        msk_json_push(all,
+                      json_pack("{s:o, s:b, s:b, s:o, s:o}", "name", msk_json_text(segment->name),
+                                "enabled", segment->enabled, "paused",
+                                msk_pause_find(view->overview.pauses, segment->uuid) != NULL,
+                                "recovery_method", msk_json_text(segment->recovery_method), "hosts",
+                                list));
     }
     g_ptr_array_extend(hosts, view->hosts, NULL, NULL);
     g_ptr_array_sort(hosts, compare_names);
@@ -227,8 +248,9 @@ count_findings(const GPtrArray *findings)
             n[finding->level]++;
         }
     }
-    return json_pack("{s:i, s:i, s:i, s:i}", "critical", n[MSK_FINDING_CRITICAL], "problem", n[MSK_FINDING_PROBLEM],
-                     "warning", n[MSK_FINDING_WARNING], "acknowledged", n_acknowledged);
+    return json_pack("{s:i, s:i, s:i, s:i}", "critical", n[MSK_FINDING_CRITICAL], "problem",
+                     n[MSK_FINDING_PROBLEM], "warning", n[MSK_FINDING_WARNING], "acknowledged",
+                     n_acknowledged);
 }
 
 json_t *
@@ -241,8 +263,10 @@ msk_view_summary(const MskViewQuery *query, GError **error)
     g_auto(MskFindingsView) findings = {0};
     g_autoptr(GPtrArray) segments = NULL;
 
-    if (!msk_hosts_view_read(&stored, &view, error) || !msk_findings_view_read(&stored, &findings, error) ||
-        msk_store_segment_list(query->store, &MSK_SEGMENT_FILTER_ANY, &by_name, &segments, error) != MSK_STORE_DONE) {
+    if (!msk_hosts_view_read(&stored, &view, error) ||
+        !msk_findings_view_read(&stored, &findings, error) ||
+        msk_store_segment_list(query->store, &MSK_SEGMENT_FILTER_ANY, &by_name, &segments, error) !=
+            MSK_STORE_DONE) {
         return NULL;
     }
     g_auto(MskNeeds) needs = msk_needs_find(&view, findings.findings);
@@ -256,11 +280,14 @@ msk_view_summary(const MskViewQuery *query, GError **error)
     for (unsigned i = 0; i < view.overview.work->len; i++) {
         msk_json_push(work, msk_view_work_json(g_ptr_array_index(view.overview.work, i)));
     }
-    return json_pack("{s:o, s:s, s:i, s:b, s:o, s:O, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:i}", "time", msk_json_time(now_us),
-                     "backend", msk_config_string(query->config, "DEFAULT", "compute_driver"), "engines", view.n_engines,
-                     "findings_current", view.basis.are_current, "down", describe_down(&view), "needs", needs.list,
-                     "needs_total", needs.n, "protection", describe_protection(&view), "findings",
-                     count_findings(findings.findings), "states", states, "segments", describe_segments(&view, segments, &needs),
-                     "pauses", msk_pauses_json(view.overview.pauses), "work", work, "recoveries",
+    return json_pack("{s:o, s:s, s:i, s:b, s:o, s:O, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:i}",
+                     "time", msk_json_time(now_us), "backend",
+                     msk_config_string(query->config, "DEFAULT", "compute_driver"), "engines",
+                     view.n_engines, "findings_current", view.basis.are_current, "down",
+                     describe_down(&view), "needs", needs.list, "needs_total", needs.n,
+                     "protection", describe_protection(&view), "findings",
+                     count_findings(findings.findings), "states", states, "segments",
+                     describe_segments(&view, segments, &needs), "pauses",
+                     msk_pauses_json(view.overview.pauses), "work", work, "recoveries",
                      totals.n_results[MSK_ENTRY_NEEDS_OPERATOR] + totals.n_results[MSK_ENTRY_OPEN]);
 }

@@ -96,7 +96,8 @@ parse_date(const char *text, bool is_local, int64_t *ret_us)
 }
 
 static bool
-read_time(const MskViewQuery *self, const char *name, const char *text, int64_t *ret_us, GError **error)
+read_time(const MskViewQuery *self, const char *name, const char *text, int64_t *ret_us,
+          GError **error)
 {
     int64_t age_us = 0;
 
@@ -114,7 +115,8 @@ read_time(const MskViewQuery *self, const char *name, const char *text, int64_t 
 }
 
 static bool
-read_number(const MskViewQuery *self, const char *name, const char *text, int64_t *ret, GError **error)
+read_number(const MskViewQuery *self, const char *name, const char *text, int64_t *ret,
+            GError **error)
 {
     int64_t most = g_str_equal(name, "limit") ? MSK_VIEW_MAX_LIMIT : INT64_MAX;
 
@@ -124,8 +126,9 @@ read_number(const MskViewQuery *self, const char *name, const char *text, int64_
         return false;
     }
     if (*ret < 1 || *ret > most) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s%s has to be from 1 to %" G_GINT64_FORMAT,
-                    msk_view_dashes(self), name, most);
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "%s%s has to be from 1 to %" G_GINT64_FORMAT, msk_view_dashes(self), name,
+                    most);
         return false;
     }
     return true;
@@ -136,7 +139,8 @@ read_flag(const char *name, const char *text, bool *ret, GError **error)
 {
     *ret = g_ascii_strcasecmp(text, "true") == 0;
     if (!*ret && g_ascii_strcasecmp(text, "false") != 0) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s takes true or false, not '%s'", name, text);
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "%s takes true or false, not '%s'", name,
+                    text);
         return false;
     }
     return true;
@@ -190,10 +194,13 @@ msk_json_put(json_t *object, const char *key, json_t *value)
 }
 
 bool
-msk_view_find_place(const MskViewQuery *query, MskHost **ret_host, MskSegment **ret_segment, GError **error)
+msk_view_find_place(const MskViewQuery *query, MskHost **ret_host, MskSegment **ret_segment,
+                    GError **error)
 {
-    return (query->host == NULL || (*ret_host = msk_find_host(query->store, query->host, error)) != NULL) &&
-           (query->segment == NULL || (*ret_segment = msk_find_segment(query->store, query->segment, error)) != NULL);
+    return (query->host == NULL ||
+            (*ret_host = msk_find_host(query->store, query->host, error)) != NULL) &&
+           (query->segment == NULL ||
+            (*ret_segment = msk_find_segment(query->store, query->segment, error)) != NULL);
 }
 
 bool

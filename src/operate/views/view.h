@@ -90,7 +90,8 @@ void msk_json_put(json_t *object, const char *key, json_t *value);
 
 /** msk_view_find_place: @ret_host, @ret_segment: (out) untouched if the query names none; free them
  *  also after a failure. */
-bool msk_view_find_place(const MskViewQuery *query, MskHost **ret_host, MskSegment **ret_segment, GError **error);
+bool msk_view_find_place(const MskViewQuery *query, MskHost **ret_host, MskSegment **ret_segment,
+                         GError **error);
 
 /** msk_view_count_engines: @ret: (out) those that have a lease. */
 bool msk_view_count_engines(MskStore *store, unsigned *ret, GError **error);

@@ -7,8 +7,9 @@ bool
 msk_print_list(MskCommandCall *call, const MskListCommand *list, GError **error)
 {
     g_auto(MskViewQuery) query = {0};
-    g_autoptr(MskJson) root =
-        msk_status_query_with(call, list->argument, &query, error) ? list->view(&query, error) : NULL;
+    g_autoptr(MskJson) root = msk_status_query_with(call, list->argument, &query, error)
+                                  ? list->view(&query, error)
+                                  : NULL;
     const json_t *rows = json_object_get(root, list->key);
     g_autoptr(GString) out = g_string_new(NULL);
     g_auto(MskTable) table = {0};
@@ -27,9 +28,11 @@ msk_print_list(MskCommandCall *call, const MskListCommand *list, GError **error)
         list->add_row(&table, json_array_get(rows, i));
     }
     if (!msk_table_append(&table, "", out)) {
-        g_string_append_printf(out, "%s\n", list->if_empty != NULL ? list->if_empty : msk_text_at(root, "note"));
+        g_string_append_printf(out, "%s\n",
+                               list->if_empty != NULL ? list->if_empty : msk_text_at(root, "note"));
     } else if (msk_text_at(root, "next_marker") != NULL) {
-        g_string_append_printf(out, "\nThese are the newest %zu; --limit lists more.\n", json_array_size(rows));
+        g_string_append_printf(out, "\nThese are the newest %zu; --limit lists more.\n",
+                               json_array_size(rows));
     }
     return msk_print(out->str, error);
 }

@@ -78,7 +78,6 @@ msk_acknowledged_text(const MskFinding *finding)
 {
     return finding->acknowledged_by != NULL
                ? msk_acknowledgement_text(finding->acknowledged_by, finding->acknowledged_until,
-                            finding->acknowledged_reason)
+                                          finding->acknowledged_reason)
                : NULL;
 }
-

@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-#define WIDTH 100
+#define WIDTH          100
 #define MAX_CELL_WIDTH 40 /* a longer name pushes only its own row to the right */
 
 /* ---- tables ------------------------------------------------------------------------------ */
@@ -126,7 +126,8 @@ msk_moment_at(const json_t *object, const char *key)
     g_autofree char *with_zone = g_strconcat(text != NULL ? text : "", "Z", NULL);
     int64_t time_us = 0;
 
-    return msk_datetime_parse(with_zone, &time_us) ? msk_moment_text(time_us, MSK_SHORT_MOMENT) : NULL;
+    return msk_datetime_parse(with_zone, &time_us) ? msk_moment_text(time_us, MSK_SHORT_MOMENT)
+                                                   : NULL;
 }
 
 /* ---- times ------------------------------------------------------------------------------- */
@@ -161,4 +162,3 @@ msk_moment_text(int64_t time_us, const char *format)
 
     return text != NULL ? text : g_strdup("?");
 }
-

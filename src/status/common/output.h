@@ -35,7 +35,8 @@ bool msk_print(const char *text, GError **error);
 /** msk_print_json: @root: (transfer full) (nullable) NULL is a view that has failed. */
 bool msk_print_json(json_t *root, GError **error);
 
-/** msk_text_at, msk_number_at, msk_flag_at: a member of a view's JSON; NULL, 0 or false if it has none. */
+/** msk_text_at, msk_number_at, msk_flag_at: a member of a view's JSON; NULL, 0 or false if it has
+ * none. */
 const char *msk_text_at(const json_t *object, const char *key);
 unsigned msk_number_at(const json_t *object, const char *key);
 bool msk_flag_at(const json_t *object, const char *key);

@@ -24,9 +24,10 @@ add_notification(MskTable *table, const json_t *row)
     g_autofree char *about = subject != NULL ? msk_quoted(subject) : NULL;
     g_autofree char *time = msk_moment_at(row, "generated_time");
 
-    msk_table_add_row(table, (const char *[]){time, msk_text_at(row, "uuid"), msk_text_at(row, "host"),
-                                              msk_text_at(row, "type"), about, event_of(payload),
-                                              msk_text_at(row, "status"), msk_text_at(row, "text")});
+    msk_table_add_row(table,
+                      (const char *[]){time, msk_text_at(row, "uuid"), msk_text_at(row, "host"),
+                                       msk_text_at(row, "type"), about, event_of(payload),
+                                       msk_text_at(row, "status"), msk_text_at(row, "text")});
 }
 
 bool
@@ -46,7 +47,8 @@ add_event(MskTable *table, const json_t *row)
 {
     g_autofree char *time = msk_moment_at(row, "time");
 
-    msk_table_add_row(table, (const char *[]){time, msk_text_at(row, "host"), msk_text_at(row, "kind"), msk_text_at(row, "text")});
+    msk_table_add_row(table, (const char *[]){time, msk_text_at(row, "host"),
+                                              msk_text_at(row, "kind"), msk_text_at(row, "text")});
 }
 
 bool

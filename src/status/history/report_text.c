@@ -42,8 +42,9 @@ msk_report_unknown_projects(const MskReport *self)
 {
     return self->n_without_project == 0
                ? NULL
-               : g_strdup_printf("%u outage%s left out, as no project is on record for the instance.",
-                                 self->n_without_project, self->n_without_project == 1 ? " is" : "s are");
+               : g_strdup_printf(
+                     "%u outage%s left out, as no project is on record for the instance.",
+                     self->n_without_project, self->n_without_project == 1 ? " is" : "s are");
 }
 
 /* ---- text -------------------------------------------------------------------------------- */
@@ -153,4 +154,3 @@ msk_report_text(const MskReport *self)
     }
     return g_string_free(out, FALSE);
 }
-

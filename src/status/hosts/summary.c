@@ -64,8 +64,10 @@ add_summary(GString *out, const json_t *root)
         add_need(out, json_array_get(needs, i));
     }
     if (n_needs > MAX_SHOWN) {
-        g_string_append_printf(out, "\n%u more need you; see 'masakari-status hosts' and 'masakari-status findings'.\n",
-                               n_needs - MAX_SHOWN);
+        g_string_append_printf(
+            out,
+            "\n%u more need you; see 'masakari-status hosts' and 'masakari-status findings'.\n",
+            n_needs - MAX_SHOWN);
     }
 }
 
@@ -73,7 +75,8 @@ bool
 msk_status_summary(MskCommandCall *call, GError **error)
 {
     g_auto(MskViewQuery) query = {0};
-    g_autoptr(MskJson) root = msk_status_query(call, &query, error) ? msk_view_summary(&query, error) : NULL;
+    g_autoptr(MskJson) root =
+        msk_status_query(call, &query, error) ? msk_view_summary(&query, error) : NULL;
     g_autoptr(GString) out = g_string_new(NULL);
 
     if (root == NULL || msk_command_flag(call, "--json")) {

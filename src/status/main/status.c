@@ -17,7 +17,10 @@ enum { USAGE = 2, UNEXPECTED = 255 };
                            "no finding is open"                                                    \
     }
 
-#define STORED {"--stored", "Read only the database, and do not query Nova or libvirt"}
+#define STORED                                                                                     \
+    {                                                                                              \
+        "--stored", "Read only the database, and do not query Nova or libvirt"                     \
+    }
 
 static const MskCommand commands[] = {
     {.name = "summary",
@@ -29,7 +32,7 @@ static const MskCommand commands[] = {
      .arguments = {"[HOST...]"},
      .options = {{"--segment SEGMENT", "Only the hosts of this segment"},
                  {"--all", "List healthy hosts in a large cloud too"},
- STORED,
+                 STORED,
                  {"--json", "Print JSON, for scripts"}},
      .summary = "Show the state of each host, and what it waits for",
      .help = "Where a command would help, it is printed below the host.",
@@ -48,7 +51,7 @@ static const MskCommand commands[] = {
      .run = msk_status_instances},
     {.name = "work",
      .options = {{"--host HOST", "Only the work of this host"},
- {"--all", "List all work that has ended, not only the last ten"},
+                 {"--all", "List all work that has ended, not only the last ten"},
                  {"--json", "Print JSON, for scripts"}},
      .summary = "Show drains and other planned work, instance by instance",
      .run = msk_status_work},
@@ -82,7 +85,7 @@ static const MskCommand commands[] = {
                  {"--instance INSTANCE", "Only those of this instance, by name or UUID"},
                  {"--notification UUID", "Only those of this notification"},
                  {"--kind KIND", "Only those of this kind, such as gate_held"},
- {"--search TEXT", "Only those that mention this text, in any letter case"},
+                 {"--search TEXT", "Only those that mention this text, in any letter case"},
                  {"--since TIME", "Only newer ones; a local time, or an age such as 2h"},
                  {"--until TIME", "Only older ones"},
                  {"--limit N", "List the newest N (50)"},
@@ -135,12 +138,12 @@ static const MskCommand commands[] = {
                   "or an age, such as 90m, 2h or 7d (24h)"},
                  {"--until TIME", "End of the period, in the same form (now)"},
                  {"--notification UUID", "Only the failure of this notification"},
- {"--host HOST", "Only the failures of this host"},
- {"--instance INSTANCE", "Only the outages of this instance, by name or UUID"},
- {"--project ID", "Only the outages of the instances of this project"},
- {"--events", "Add the events of each failure to the JSON"},
- STORED,
- {"--format html|text|json",
+                 {"--host HOST", "Only the failures of this host"},
+                 {"--instance INSTANCE", "Only the outages of this instance, by name or UUID"},
+                 {"--project ID", "Only the outages of the instances of this project"},
+                 {"--events", "Add the events of each failure to the JSON"},
+                 STORED,
+                 {"--format html|text|json",
                   "The default is text on a terminal, and otherwise html"},
                  {"--json", "The same as --format json"},
                  {"--output FILE", "Write to this file instead of standard output"}},

@@ -87,9 +87,10 @@ add_failure(GString *out, const MskForecastView *self)
         g_autofree char *name = msk_quoted(msk_instance_shown_name(verdict->instance));
         g_autofree char *why = msk_forecast_view_why(self, verdict);
 
-        msk_table_add_row(&table,
-                          (const char *[]){name, verdict->source->name, msk_forecast_view_wanted(self, verdict),
-                                           answers[verdict->fate], msk_verdict_target_name(verdict), why});
+        msk_table_add_row(&table, (const char *[]){name, verdict->source->name,
+                                                   msk_forecast_view_wanted(self, verdict),
+                                                   answers[verdict->fate],
+                                                   msk_verdict_target_name(verdict), why});
     }
     add_table(out, &table);
     add_lapses(out, self);
@@ -132,9 +133,10 @@ add_instances(GString *out, const MskForecastView *self)
         g_autofree char *name = msk_quoted(msk_instance_shown_name(verdict->instance));
         g_autofree char *why = msk_forecast_view_why(self, verdict);
 
-        msk_table_add_row(&table,
-                          (const char *[]){name, verdict->source->name, msk_forecast_view_wanted(self, verdict),
-                                           msk_verdict_restart_answer(verdict), answers[verdict->fate], why});
+        msk_table_add_row(&table, (const char *[]){name, verdict->source->name,
+                                                   msk_forecast_view_wanted(self, verdict),
+                                                   msk_verdict_restart_answer(verdict),
+                                                   answers[verdict->fate], why});
     }
     add_table(out, &table);
     add_lapses(out, self);
@@ -179,5 +181,6 @@ msk_status_instances(MskCommandCall *call, GError **error)
     g_auto(MskForecastView) self = {0};
 
     return msk_status_query(call, &query, error) &&
-           msk_forecast_view_read_instances(&query, &self, error) && print_forecast(call, &self, error);
+           msk_forecast_view_read_instances(&query, &self, error) &&
+           print_forecast(call, &self, error);
 }

@@ -40,8 +40,9 @@ add_row(MskTable *table, const MskSender *sender, MskRecordTime now)
 
     msk_table_add_row(table, (const char *const[]){msk_sender_shown_name(sender),
                                                    msk_sender_kind_name(sender->check_in->kind),
-                                                   sender->check_in->version, msk_sender_shown_state(sender),
-                                                   contact, clock, trouble});
+                                                   sender->check_in->version,
+                                                   msk_sender_shown_state(sender), contact, clock,
+                                                   trouble});
 }
 
 static void

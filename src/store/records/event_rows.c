@@ -156,7 +156,8 @@ query_filter(MskDb *db, const MskEventFilter *filter, GError **error)
                 {"host_uuid", filter->host_uuid},
                 {"instance_uuid", filter->instance_uuid},
                 {"kind", filter->kind}};
-    g_autoptr(GString) sql = g_string_new(SELECT "WHERE happened_at >= ? AND happened_at <= ? AND id < ?");
+    g_autoptr(GString) sql =
+        g_string_new(SELECT "WHERE happened_at >= ? AND happened_at <= ? AND id < ?");
     MskDbValue values[G_N_ELEMENTS(keys) + 4] = {
         MSK_DB_I(filter->since_us), MSK_DB_I(filter->until_us != 0 ? filter->until_us : INT64_MAX),
         MSK_DB_I(filter->before_id != 0 ? filter->before_id : INT64_MAX)};

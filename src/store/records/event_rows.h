@@ -30,9 +30,9 @@ typedef struct {
     const char *instance_uuid;
     const char *kind;
     int64_t since_us;
-    int64_t until_us; /* 0: no end */
+    int64_t until_us;  /* 0: no end */
     int64_t before_id; /* 0: from the newest */
-    int64_t limit;    /* of the newest */
+    int64_t limit;     /* of the newest */
 } MskEventFilter;
 
 /** msk_store_events_find: reads the whole table at worst. @ret: (element-type MskEvent) the newest

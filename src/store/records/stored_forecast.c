@@ -77,8 +77,9 @@ replace_work(MskDb *db, void *hosts, GError **error)
     int64_t now_us = 0;
 
     return db->driver->now_us(db, &now_us, error) &&
-                   msk_db_run(db, "REPLACE INTO masakari_c_forecast (id, made_at, hosts) VALUES (1, ?, ?)",
-                              MSK_DB_ARGS(MSK_DB_I(now_us), MSK_DB_T(hosts)), NULL, error)
+                   msk_db_run(
+                       db, "REPLACE INTO masakari_c_forecast (id, made_at, hosts) VALUES (1, ?, ?)",
+                       MSK_DB_ARGS(MSK_DB_I(now_us), MSK_DB_T(hosts)), NULL, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }

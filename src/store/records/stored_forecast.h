@@ -42,7 +42,8 @@ MskStoredForecast *msk_stored_forecast_new(void);
 void msk_stored_forecast_free(MskStoredForecast *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskStoredForecast, msk_stored_forecast_free)
 
-/** msk_stored_forecast_host: Returns: (owned by @self) that host's; zeros are added for a new one. */
+/** msk_stored_forecast_host: Returns: (owned by @self) that host's; zeros are added for a new one.
+ */
 MskHostCounts *msk_stored_forecast_host(MskStoredForecast *self, const char *host_uuid);
 
 /** msk_store_forecast: @ret: (out) (transfer full) Returns: DONE, also if there is none. */

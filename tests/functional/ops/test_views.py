@@ -184,7 +184,7 @@ def test_work_has_its_times(site):
 
 
 @pytest.mark.parametrize("target, status, words", [
-    ("outages?projct=shop", 400, "no parameter 'projct'"),
+    ("outages?tenant=shop", 400, "no parameter 'tenant'"),
     ("outages?project=", 400, "is empty"),
     ("outages?since=yesterday", 400, "since 'yesterday' is not a time"),
     ("outages?since=1h&until=2h", 400, "since has to be before until"),
