@@ -376,8 +376,12 @@ msk_event_text(const MskEvent *self)
         rest = open + length + 2;
     }
     g_string_append(text, rest);
-    if (msk_event_get(self, "user_reason") != NULL) {
-        g_string_append_printf(text, " (reason: %s)", msk_event_get(self, "user_reason"));
+    const char *reason = msk_event_get(self, "user_reason");
+    g_autofree char *suffix = reason != NULL ? g_strdup_printf(" (reason: %s)", reason) : NULL;
+
+    /* The cause of a maintenance has it already. */
+    if (suffix != NULL && !g_str_has_suffix(text->str, suffix)) {
+        g_string_append(text, suffix);
     }
     return g_string_free(text, FALSE);
 }

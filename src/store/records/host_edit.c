@@ -159,25 +159,18 @@ update_work(MskDb *db, void *data, GError **error)
     if (result != MSK_STORE_DONE) {
         return result;
     }
+    g_autoptr(MskHost) before = msk_host_copy(row);
     g_autofree char *now = msk_store_now_text(db, error);
     bool is_only_field =
         (change->fields | MSK_HOST_EVEN_IN_USE) == (MSK_HOST_ON_MAINTENANCE | MSK_HOST_EVEN_IN_USE);
-    const MskActor *actor = change->actor;
-    g_autofree char *cause =
-        actor != NULL && actor->reason != NULL && change->wanted->on_maintenance
-            ? g_strdup_printf("%s set on_maintenance (reason: %s)", actor->name, actor->reason)
-            : NULL;
 
     if (now == NULL || ((change->fields & MSK_HOST_ON_MAINTENANCE) != 0 &&
                         !msk_store_follow_maintenance(db, row->uuid, change->wanted->on_maintenance,
-                                                      is_only_field, cause, error))) {
+                                                      is_only_field, change->actor, error))) {
         return MSK_STORE_FAILED;
     }
     if (merge(row, change->wanted, change->fields)) {
-        g_autoptr(MskHost) before = NULL;
-
-        if (msk_rows_find(db, &msk_hosts_table, &change->key, &before, error) == MSK_STORE_FAILED ||
-            !record_update(db, change->actor, before, row, error)) {
+        if (!record_update(db, change->actor, before, row, error)) {
             return MSK_STORE_FAILED;
         }
         result = msk_rows_write_named(

@@ -467,7 +467,7 @@ msk_store_record_change(MskStore *self, const MskClaimRef *ref, const MskRecordS
 typedef struct {
     bool on_maintenance;
     bool is_only_field;
-    const char *cause; /* (nullable) */
+    const MskActor *actor; /* (nullable) */
 } Request;
 
 static bool
@@ -490,18 +490,28 @@ set_maintenance(MskRecordChange *change, void *data)
         (!on_maintenance || record->wish.maintenance || (has_work && !request->is_only_field))) {
         return false;
     }
-    msk_record_change_set_maintenance(change, on_maintenance, request->cause);
+    const MskActor *actor = request->actor;
+    g_autofree char *cause =
+        on_maintenance && actor != NULL && actor->reason != NULL
+            ? g_strdup_printf("%s set on_maintenance (reason: %s)", actor->name, actor->reason)
+            : NULL;
+
+    msk_record_change_set_maintenance(change, on_maintenance, cause);
+    /* The flag of a failed host is set already, so this may be the only event of the change. */
+    for (unsigned i = 0; i < change->events->len; i++) {
+        msk_event_set_actor(g_ptr_array_index(change->events, i), actor);
+    }
     return true;
 }
 
 bool
 msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance,
-                             bool is_only_field, const char *cause, GError **error)
+                             bool is_only_field, const MskActor *actor, GError **error)
 {
     const MskRecordScope scope = {.host_uuid = host_uuid};
     Change change = {.scope = &scope,
                      .changer = set_maintenance,
-                     .data = &(Request){on_maintenance, is_only_field, cause}};
+                     .data = &(Request){on_maintenance, is_only_field, actor}};
     MskStoreResult result = change_work(db, &change, error);
 
     msk_record_changed_clear(&change.result);

@@ -88,9 +88,9 @@ bool msk_store_note_evacuated(MskDb *db, const char *notification_uuid, const Ms
                               GError **error);
 
 /** msk_store_follow_maintenance: changes the host's wish, before the API sets on_maintenance.
- *  @cause: (nullable) of the host's new state. */
+ *  @actor: (nullable) */
 bool msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance,
-                                  bool is_only_field, const char *cause, GError **error);
+                                  bool is_only_field, const MskActor *actor, GError **error);
 /** msk_store_inherit_records: for a new host, from the last removed one of that name. */
 bool msk_store_inherit_records(MskDb *db, const char *host_uuid, const char *name, GError **error);
 /** msk_store_forget_crash: in the placement of an instance that was seen running. */
