@@ -217,8 +217,7 @@ get_command(MskRestCall *call, GError **error)
 {
     json_t *answer = set_status(call, msk_delegated_answer(call->store, call->api->ids[0], error));
 
-    call->has_changed =
-        g_strcmp0(json_string_value(json_object_get(answer, "result")), "pending") != 0;
+    call->has_changed = !has_result(answer, "pending");
     return answer;
 }
 

@@ -14,6 +14,7 @@ rest_sources = files(
 
 openapi_parts = files(
   'openapi/base.json',
+  'openapi/commands.json',
   'openapi/views.json',
 )
 openapi_text = custom_target('openapi', input: openapi_parts, output: 'openapi_text.c',
