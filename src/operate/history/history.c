@@ -119,15 +119,13 @@ read_events(MskHistory *self, MskStore *store, int64_t since_us, GError **error)
     unsigned n_old = 0;
     int64_t before = -1;
 
-    if (self->last_event_id < 0 &&
-        msk_store_events_seek(store, since_us, &self->last_event_id, error) != MSK_STORE_DONE) {
-        return false;
-    }
-    while (before != self->last_event_id) {
+    while (before != self->last_event_id || before < 0) {
         GPtrArray *more = NULL;
 
         before = self->last_event_id;
-        if (msk_store_events_after(store, &self->last_event_id, since_us, &more, error) !=
+        if ((before < 0
+                 ? msk_store_events_since(store, since_us, &self->last_event_id, &more, error)
+                 : msk_store_events_after(store, &self->last_event_id, since_us, &more, error)) !=
             MSK_STORE_DONE) {
             return false;
         }

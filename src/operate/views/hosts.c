@@ -265,6 +265,20 @@ count_down_stored(MskHostsView *self)
     self->down_now.n_left = 0;
 }
 
+/* Of some hosts it is read only for the names of instances that are down. */
+static bool
+needs_history(const MskHostsView *self, const MskViewQuery *query)
+{
+    bool has_down = false;
+
+    for (unsigned i = 0; !query->is_live && i < self->hosts->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
+
+        has_down = has_down || g_hash_table_contains(self->down, status->host->uuid);
+    }
+    return !self->is_chosen || has_down;
+}
+
 static bool
 read_history(MskHostsView *self, MskStore *store, GError **error)
 {
@@ -290,7 +304,7 @@ msk_hosts_view_read(const MskViewQuery *query, MskHostsView *self, GError **erro
         !msk_view_count_engines(store, &self->n_engines, error) || !read_down(self, store, error) ||
         !choose_hosts(self->hosts, query, error) || !read_findings(self, store, error) ||
         !msk_protection_view_read(query, self->hosts, &self->protection, error) ||
-        ((!self->is_chosen || !query->is_live) && !read_history(self, store, error))) {
+        (needs_history(self, query) && !read_history(self, store, error))) {
         return false;
     }
     g_autoptr(MskOperatorContext) opened =

@@ -145,31 +145,45 @@ add_row(List *list, MskDbStatement *row)
     g_ptr_array_add(list->events, event);
 }
 
-/* The SQL has only the conditions that are given, so that their indexes are used. */
+/* @row: (nullable) NULL after a failure. */
+static MskStoreResult
+add_rows(List *list, MskDbStatement *row, GError **error)
+{
+    int more = row != NULL ? msk_db_step(row, error) : -1;
+
+    for (; more == 1; more = msk_db_step(row, error)) {
+        add_row(list, row);
+    }
+    return more == 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+/* The SQL has only the conditions that are given, so that the database chooses the right index. */
 static MskDbStatement *
 query_filter(MskDb *db, const MskEventFilter *filter, GError **error)
 {
     const struct {
-        const char *column;
-        const char *value;
-    } keys[] = {{"notification_uuid", filter->notification_uuid},
-                {"host_uuid", filter->host_uuid},
-                {"instance_uuid", filter->instance_uuid},
-                {"kind", filter->kind}};
-    g_autoptr(GString) sql =
-        g_string_new(SELECT "WHERE happened_at >= ? AND happened_at <= ? AND id < ?");
-    MskDbValue values[G_N_ELEMENTS(keys) + 4] = {
-        MSK_DB_I(filter->since_us), MSK_DB_I(filter->until_us != 0 ? filter->until_us : INT64_MAX),
-        MSK_DB_I(filter->before_id != 0 ? filter->before_id : INT64_MAX)};
-    size_t n = 3;
+        const char *sql;
+        MskDbValue value;
+    } conditions[] = {{"notification_uuid = ?", MSK_DB_T(filter->notification_uuid)},
+                      {"host_uuid = ?", MSK_DB_T(filter->host_uuid)},
+                      {"instance_uuid = ?", MSK_DB_T(filter->instance_uuid)},
+                      {"kind = ?", MSK_DB_T(filter->kind)},
+                      {"happened_at >= ?", MSK_DB_I(filter->since_us)},
+                      {"happened_at <= ?", MSK_DB_I(filter->until_us)},
+                      {"id < ?", MSK_DB_I(filter->before_id)}};
+    g_autoptr(GString) sql = g_string_new(SELECT);
+    MskDbValue values[G_N_ELEMENTS(conditions) + 1];
+    size_t n = 0;
 
-    for (size_t i = 0; i < G_N_ELEMENTS(keys); i++) {
-        if (keys[i].value != NULL && *keys[i].value != '\0') {
-            g_string_append_printf(sql, " AND %s = ?", keys[i].column);
-            values[n++] = msk_rows_key(keys[i].value);
+    for (size_t i = 0; i < G_N_ELEMENTS(conditions); i++) {
+        MskDbValue value = conditions[i].value;
+
+        if (value.text != NULL ? *value.text != '\0' : value.number != 0) {
+            g_string_append_printf(sql, "%s %s ", n == 0 ? "WHERE" : "AND", conditions[i].sql);
+            values[n++] = value;
         }
     }
-    g_string_append(sql, " ORDER BY id DESC LIMIT ?");
+    g_string_append(sql, "ORDER BY id DESC LIMIT ?");
     values[n++] = MSK_DB_I(filter->limit);
     return msk_db_query(db, sql->str, values, n, error);
 }
@@ -193,12 +207,8 @@ list_work(MskDb *db, void *data, GError **error)
                            MSK_DB_ARGS(MSK_DB_T(list->notification_uuid)), error)
             : msk_db_query(db, SELECT "WHERE id > ? AND happened_at >= ? ORDER BY id LIMIT 1000",
                            MSK_DB_ARGS(MSK_DB_I(list->after_id), MSK_DB_I(list->since_us)), error);
-    int more = row != NULL ? msk_db_step(row, error) : -1;
 
-    for (; more == 1; more = msk_db_step(row, error)) {
-        add_row(list, row);
-    }
-    return more == 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
+    return add_rows(list, row, error);
 }
 
 static MskStoreResult
@@ -235,34 +245,39 @@ msk_store_events_find(MskStore *self, const MskEventFilter *filter, GPtrArray **
     return list_events(self, &(List){.filter = filter}, ret, error);
 }
 
-typedef struct {
-    int64_t since_us;
-    int64_t id;
-} Seek;
-
+/* "+ 0" keeps the database from reading the whole table in the order of its IDs. */
 static MskStoreResult
-seek_work(MskDb *db, void *data, GError **error)
+since_work(MskDb *db, void *data, GError **error)
 {
-    Seek *self = data;
+    List *list = data;
+    int64_t last_id = 0;
 
-    return msk_db_number(db,
-                         "SELECT COALESCE((SELECT MIN(id) - 1 FROM masakari_c_events WHERE "
-                         "happened_at >= ?), (SELECT MAX(id) FROM masakari_c_events), 0)",
-                         MSK_DB_ARGS(MSK_DB_I(self->since_us)), &self->id, error) >= 0
-               ? MSK_STORE_DONE
-               : MSK_STORE_FAILED;
+    g_ptr_array_set_size(list->events, 0);
+    if (msk_db_number(db, "SELECT MAX(id) FROM masakari_c_events", MSK_DB_NO_ARGS, &last_id,
+                      error) < 0) {
+        return MSK_STORE_FAILED;
+    }
+    g_autoptr(MskDbStatement) row =
+        msk_db_query(db, SELECT "WHERE happened_at >= ? AND id + 0 <= ? ORDER BY id + 0",
+                     MSK_DB_ARGS(MSK_DB_I(list->since_us), MSK_DB_I(last_id)), error);
+    MskStoreResult result = add_rows(list, row, error);
+
+    list->last_id = last_id;
+    return result;
 }
 
 MskStoreResult
-msk_store_events_seek(MskStore *self, int64_t since_us, int64_t *ret_id, GError **error)
+msk_store_events_since(MskStore *self, int64_t since_us, int64_t *ret_id, GPtrArray **ret,
+                       GError **error)
 {
-    Seek seek = {.since_us = since_us};
-    MskStoreResult result = msk_store_look(self, seek_work, &seek, error);
+    List list = {.since_us = since_us,
+                 .events = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free)};
+    MskStoreResult result = msk_store_look(self, since_work, &list, error);
 
     if (result == MSK_STORE_DONE) {
-        *ret_id = seek.id;
+        *ret_id = list.last_id;
     }
-    return result;
+    return msk_rows_hand_over_list(result, ret, list.events);
 }
 
 typedef struct {

@@ -161,6 +161,19 @@ list_the_moves_of_one(MskStore *store, G_GNUC_UNUSED unsigned n_old)
 }
 
 static void
+list_the_newest_events(MskStore *store, unsigned n_old)
+{
+    g_autoptr(GPtrArray) of_period = NULL;
+    g_autoptr(GPtrArray) of_page = NULL;
+    int64_t last_id = 0;
+
+    ASSERT_DONE(msk_store_events_since(store, n_old - 9, &last_id, &of_period, error));
+    g_assert_cmpint(of_period->len, ==, last_id - n_old + 10); /* other cases add some */
+    ASSERT_DONE(msk_store_events_find(store, &(MskEventFilter){.limit = 10}, &of_page, error));
+    g_assert_cmpuint(of_page->len, ==, 10);
+}
+
+static void
 list_the_events_of_one(MskStore *store, G_GNUC_UNUSED unsigned n_old)
 {
     g_autoptr(GPtrArray) events = NULL;
@@ -237,6 +250,7 @@ test_growth(void)
         {"an engine with waiting work", poll_while_work_waits, 1.1},
         {"the moves of a notification", list_the_moves_of_one, 1.1},
         {"the events of a notification", list_the_events_of_one, 1.1},
+        {"the newest events", list_the_newest_events, 1.1},
         {"the notifications of a day", list_the_last_day, 1.1},
         {"all pages", list_everything, 12},
         {"all pages of finished notifications", list_the_finished, 12},
