@@ -250,9 +250,8 @@ static const MskCommand commands[] = {
      .example = "cmp1",
      .run = msk_manage_token_revoke},
     {.name = "token check",
-     .summary = "Say whose the token on standard input is",
+     .summary = "Identify the token on standard input",
      .help = "The exit status is 1 if it is not known or was revoked.",
-     .example = "< /etc/masakarimonitors/token",
      .run = msk_manage_token_check},
 
     {.name = "policy sample",

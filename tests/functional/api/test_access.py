@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Our own tokens, what a host's token may say, who has changed what, and the findings on access.
 test_access_routes.py tries each route with each kind of caller."""
+import contextlib
 import itertools
 import json
+import socketserver
 import sqlite3
+import ssl
 import subprocess
 import sys
+import threading
 import time
 
 import pytest
@@ -16,6 +20,7 @@ from kit.host import environment, start, wait_until
 from kit.product.doctor import doctor, one
 from kit.product.findings import check_in, findings
 from kit.product.forecast import run_status
+from kit.servers import pki
 from kit.services import Services, program
 
 INSTANCE = "11111111-2222-3333-4444-555555555555"
@@ -246,6 +251,7 @@ def test_changes_through_upstreams_routes_name_their_caller():
             "user removed host h1 from segment rack1 (reason: zur\u00fcck <b>)",
             "user removed host h2 from segment rack1",
             "user removed segment rack1"]
+        assert run_status(services, "events", "--host", "h1").stdout.count(" host h1") == 3
         request_id = headers["x-openstack-request-id"]
         assert stored_events(services)[5] == ("host_removed", {
             "host": "h1", "segment": "rack1", "user": "user", "project": "project", "door": "rest",
@@ -290,6 +296,44 @@ def test_noauth2_is_judged_by_the_real_socket():
 
 
 def test_an_unverified_broker_is_a_warning_and_a_finding(services):
-    services.options["DEFAULT"]["transport_url"] = f"rabbit://127.0.0.1:{services.port}/?ssl=1"
-    one(doctor(services)[1], "WARNING", "broker", "is not verified")
-    services.engine().wait_log(" WARNING ", "is not verified", "ssl_system_ca")
+    """The broker's certificate is from an authority that the system does not know."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*pki.Authority(services.dir / "pki").issue("broker"))
+    greetings = []
+
+    class Broker(socketserver.BaseRequestHandler):
+        def handle(self):
+            with contextlib.suppress(OSError), context.wrap_socket(self.request, True) as link:
+                greetings.append(link.recv(4))
+
+    with socketserver.TCPServer(("127.0.0.1", 0), Broker) as broker:
+        threading.Thread(target=broker.serve_forever, daemon=True).start()
+        try:
+            url = f"rabbit://localhost:{broker.server_address[1]}/?ssl=1"
+            services.options["DEFAULT"]["transport_url"] = \
+                f"{url}&ssl_system_ca=1&ssl_enforce_hostname_verification=1"
+            lines = doctor(services)[1]
+            one(lines, "PROBLEM", "broker", "SSL")
+            assert b"AMQP" not in greetings and "broker of [DEFAULT]" not in "".join(lines)
+
+            services.options["DEFAULT"]["transport_url"] = url
+            one(doctor(services)[1], "WARNING", "broker", "is not verified")
+            assert b"AMQP" in greetings
+            services.engine().wait_log(" WARNING ", "is not verified", "ssl_system_ca")
+        finally:
+            broker.shutdown()
+
+
+def test_a_script_in_control_attributes_is_a_finding_and_no_agent_gets_it(services):
+    agents = services.dir / "agents"
+    agents.mkdir()
+    (agents / "fence_x").write_text(f"#!/bin/sh\ncat >>{services.dir}/input\n")
+    (agents / "fence_x").chmod(0o755)
+    services.options["fencing"]["agents_dir"] = agents
+    for name, script in [("h1", "echo password"), ("h3", "/usr/bin/true")]:
+        services.manage("host", "remove", name)
+        services.manage("host", "add", name, "--segment", "rack1", "--control-attributes",
+                        json.dumps({"fencing": [{"agent": "fence_x", "password_script": script}]}))
+    one(doctor(services)[1], "PROBLEM", "fencing", "h1", "password_script has to be")
+    given = (services.dir / "input").read_text()
+    assert "password_script=/usr/bin/true" in given and "echo" not in given
