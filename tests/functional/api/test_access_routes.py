@@ -44,6 +44,7 @@ def project(name, domain):
 @contextlib.contextmanager
 def with_keystone():
     with ModelKeystone() as keystone, services_of(keystone) as services:
+        services.options["keystone_authtoken"]["token_cache_time"] = 300
         # Keystone gives each member the role reader too.
         callers = {
             "operator": (["admin", "member", "reader"], project("admin", "default")),
