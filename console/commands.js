@@ -22,7 +22,7 @@ import { shellWord } from "./format.js";
 const HOURS = [["30m", "30 minutes"], ["2h", "2 hours"], ["8h", "8 hours"], ["1d", "1 day"]];
 
 /** @type {Record<string, Command>} */
-const COMMANDS = {
+export const COMMANDS = {
     "host confirm-off": {
         label: "Confirm off", rule: "hosts:confirm-off", route: "hosts/{host}/confirm-off",
         effect: "You state that this host is powered off, and the engine evacuates it.",
@@ -41,7 +41,7 @@ const COMMANDS = {
             "it is fenced and evacuated.", isDangerous: true },
     "host drain": {
         label: "Drain", rule: "hosts:drain", route: "hosts/{host}/drain",
-        effect: "The host goes on maintenance, and its instances are live-migrated to other hosts.",
+        effect: "Its instances are live-migrated to other hosts. It then goes on maintenance.",
         isDangerous: true, hasPreview: true,
         fields: [{ key: "stop_unmovable", type: "checkbox",
                    label: "Stop the instances that cannot be migrated" }] },
@@ -129,11 +129,11 @@ export function pathOf(command, action) {
 }
 
 /**
- * The body of the request, without what a dry run does not need.
+ * What the request and the command line have in common.
  * @param {Command} command @param {Action} action @param {Record<string, string>} values
  * @returns {Record<string, string | boolean>}
  */
-export function optionsOf(command, action, values) {
+function optionsOf(command, action, values) {
     /** @type {Record<string, string | boolean>} */
     const options = {};
 
@@ -153,6 +153,19 @@ export function optionsOf(command, action, values) {
         }
     }
     return options;
+}
+
+/**
+ * @param {Command} command @param {Action} action @param {Record<string, string>} values
+ * @returns {object} the body of the request
+ */
+export function bodyOf(command, action, values) {
+    return {
+        ...optionsOf(command, action, values),
+        ...action.command === "host maintenance" && { state: action.value },
+        ...command.sends?.includes("confirm") && { confirm: action.host },
+        ...command.sends?.includes("failure_id") && { failure_id: action.failure_id ?? null },
+    };
 }
 
 /**

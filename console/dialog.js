@@ -2,10 +2,10 @@
 // The button of a command, and the dialog in which the user sees its consequences and confirms it.
 //
 //   previewing ─▶ asking ─▶ sending ─▶ done
-//        └─▶ refused ◀─────────┘          (a refused dialog is closed, and opened again)
+//        └─▶ refused ◀─────────┘          (a change of its options previews it again)
 
-import { SLOW_MS, asApiError, get, may, post } from "./api.js";
-import { commandOf, lineOf, optionsOf, pathOf, subjectOf } from "./commands.js";
+import { SLOW_MS, asApiError, get, may, post, session } from "./api.js";
+import { bodyOf, commandOf, lineOf, pathOf, subjectOf } from "./commands.js";
 import { h, redraw } from "./dom.js";
 import { summaryFeed } from "./feed.js";
 import { commandLine, form, input, name } from "./widgets.js";
@@ -16,6 +16,7 @@ const FOLLOW_MS = 1000;
  * @typedef {object} Dialog
  * @property {Action} action as the page showed it at the click, with the failure of that moment
  * @property {import("./commands.js").Command} command
+ * @property {Caller | null} caller who has opened it
  * @property {"previewing" | "asking" | "sending" | "done" | "refused"} phase
  * @property {Record<string, string>} values of its inputs
  * @property {Outcome | null} outcome the last answer
@@ -34,14 +35,13 @@ let shown = null;
 async function run(dialog, more, during, after) {
     const { command, action, values } = dialog;
     const call = ++dialog.nCalls;
-    const state = action.command === "host maintenance" ? { state: action.value } : {};
 
     Object.assign(dialog, { phase: during, outcome: null, error: "" });
     redraw();
     try {
         /** @type {Outcome} */
         let outcome = await post(pathOf(command, action),
-                                 { ...optionsOf(command, action, values), ...state, ...more });
+                                 { ...bodyOf(command, action, values), ...more });
 
         while (call === dialog.nCalls && outcome.result === "pending" && outcome.follow !== null) {
             dialog.outcome = outcome;
@@ -86,14 +86,9 @@ function isReady({ phase, command, action, values }) {
 
 /** @param {Dialog} dialog */
 function send(dialog) {
-    const { command, action } = dialog;
-
     // The phase changes before this function returns, so a second click finds it not ready.
     if (isReady(dialog)) {
-        void run(dialog, {
-            ...command.sends?.includes("confirm") && { confirm: action.host },
-            ...command.sends?.includes("failure_id") && { failure_id: action.failure_id ?? null },
-        }, "sending", "done");
+        void run(dialog, {}, "sending", "done");
     }
 }
 
@@ -113,7 +108,8 @@ export function commandButton(action, look) {
         const values = Object.fromEntries((command.fields ?? []).map(
             ({ key, choices }) => [key, choices?.[0][0] ?? ""]));
 
-        shown = { action, command, phase: "asking", values, outcome: null, error: "", nCalls: 0 };
+        shown = { action, command, caller: session.caller, phase: "asking", values, outcome: null,
+                  error: "", nCalls: 0 };
         preview(shown);
         redraw();
     };
@@ -151,10 +147,14 @@ function ignoreSecondClick(event) {
 function drawInputs(dialog) {
     const { command, action, values } = dialog;
     const attributes = { disabled: dialog.phase === "sending" };
+    const options = command.fields?.map(
+        (field) => input({ ...field, attributes }, values, () => preview(dialog)));
 
+    if (dialog.phase === "refused") {
+        return command.hasPreview && options;
+    }
     return [
-        command.fields?.map((field) => input({ ...field, attributes }, values,
-                                             () => preview(dialog))),
+        options,
         command.isDangerous && input({
             key: "confirm", label: `To confirm, type ${subjectOf(action)}`, attributes }, values),
         input({ key: "reason", attributes: { ...attributes, maxLength: 1000 },
@@ -170,7 +170,7 @@ export function closeDialog() {
 
 /** @returns {Child} */
 export function drawDialog() {
-    if (shown === null) {
+    if (shown === null || shown.caller !== session.caller) {
         return null;
     }
     const dialog = shown;
@@ -195,7 +195,7 @@ export function drawDialog() {
                 outcome !== null && outcome.messages.length > 0 &&
                     h("pre.messages", { tabIndex: 0 }, outcome.messages.join("\n")),
                 dialog.error !== "" && h("p.notice.failed", { role: "alert" }, dialog.error)),
-            h("div", { key: "inputs" }, !isOver && drawInputs(dialog)),
+            h("div", { key: "inputs" }, phase !== "done" && drawInputs(dialog)),
             h("div", { key: "line" }, h("small", null, "The same on a control host:"),
               commandLine(lineOf(command, action, dialog.values))),
             h("p.buttons.end", { key: "buttons" },

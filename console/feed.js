@@ -9,7 +9,7 @@ const MAX_AGE_MS = 15000;
 
 /** @template T */
 export class Feed {
-    /** @param {string} path @param {number} [timeoutMs] */
+    /** @param {string} path @param {number} [timeoutMs] for a slow route, which is not polled */
     constructor(path, timeoutMs) {
         this.path = path;
         this.timeoutMs = timeoutMs;
@@ -28,18 +28,49 @@ export class Feed {
         }
         this.isLoading = true;
         try {
-            this.data = await get(this.path, this.timeoutMs);
+            this.data = await this.fetch();
             this.error = null;
             this.receivedMs = Date.now();
-        } catch (error) {
-            this.error = asApiError(error);
+        } catch (thrown) {
+            const error = asApiError(thrown);
+            const isPolled = this.timeoutMs === undefined;
+
+            // A busy API answers one of the next polls.
+            this.error = error.status === 429 && isPolled && this.isCurrent() ? null : error;
         }
         this.isLoading = false;
         redraw();
     }
 
+    /** @returns {Promise<T>} */
+    fetch() {
+        return get(this.path, this.timeoutMs);
+    }
+
     isCurrent() {
         return this.error === null && Math.abs(Date.now() - this.receivedMs) < MAX_AGE_MS;
+    }
+}
+
+/**
+ * Planned work with the times of its steps, which the list lacks.
+ * @extends {Feed<Work[]>}
+ */
+export class WorkFeed extends Feed {
+    /** @param {string} path of the list @param {(all: Work[]) => Work[]} choose what is shown */
+    constructor(path, choose) {
+        super(path);
+        this.choose = choose;
+    }
+
+    async fetch() {
+        const ended = this.data?.filter(({ state }) => state !== "open") ?? [];
+        const timed = [];
+
+        for (const { id } of this.choose((await get(this.path)).work)) {
+            timed.push(ended.find((work) => work.id === id) ?? (await get(`work/${id}`)).work);
+        }
+        return timed;
     }
 }
 

@@ -17,6 +17,11 @@ export function isExcluded({ reason }) {
     return reason === "excluded" || reason === "never_ran";
 }
 
+/** @param {{uuid: string, name: string | null}} instance @returns {Child} */
+export function instanceName(instance) {
+    return h("b", { title: instance.uuid }, name(instance.name ?? instance.uuid));
+}
+
 /** @param {string} path @returns {Feed<Forecast>} */
 export function forecastFeed(path) {
     return new Feed(path, SLOW_MS);
@@ -39,12 +44,12 @@ export function loadButton(feed, label) {
  * Without Nova, the engine also starts, stops and moves instances.
  * @param {Instance} instance
  */
-function drawCommands({ uuid, name: instanceName, wanted, down }) {
+function drawCommands({ uuid, name: shownName, wanted, down }) {
     const verbs = wanted === "running" && down === null ? ["move", "stop"]
         : wanted === "running" ? ["start", "stop"] : ["move", "start"];
 
     return h("span.buttons.end", null, verbs.map((verb) => commandButton(
-        { command: `instance ${verb}`, instance: uuid, instance_name: instanceName })));
+        { command: `instance ${verb}`, instance: uuid, instance_name: shownName })));
 }
 
 /**
@@ -62,7 +67,7 @@ export function drawInstances(forecast, { withHost, withCommands }) {
         table(["Instance", ...withHost ? ["Host"] : [], "Should be", "After a crash",
                "After a host failure", ...withCommands ? [""] : []],
               instances.map((instance) => [
-            [h("b", { title: instance.uuid }, name(instance.name ?? instance.uuid)),
+            [instanceName(instance),
              instance.down !== null && h("p.tone.failed", null,
                                          "down now: ", instance.down_text ?? words(instance.down))],
             ...withHost ? [hostLink(instance.host)] : [],

@@ -62,6 +62,11 @@ export function words(name) {
     return name.replace(/_/g, " ");
 }
 
+/** @param {string} finding its name @returns {string} "Monitor dead" for "monitor_dead" */
+export function findingTitle(finding) {
+    return words(finding).replace(/\bapi\b/, "API").replace(/^./, (first) => first.toUpperCase());
+}
+
 /** @param {string} text @returns {string} as one argument for a shell */
 export function shellWord(text) {
     return /^[\w.,:@%+=/-]+$/.test(text) ? text : `'${text.replace(/'/g, "'\\''")}'`;

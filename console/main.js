@@ -70,7 +70,8 @@ function drawLostContact() {
     const { error, receivedMs, data } = summaryFeed;
 
     return !summaryFeed.isCurrent() && (error !== null || data !== null) &&
-        h("div.banner.lost", { key: "lost", role: "alert" }, h("p", null,
+        h("div.banner.lost", { key: "lost", role: "alert", class: error ? "failed" : "ignored" },
+          h("p", null,
             h("strong", null, error === null ? "Waiting for contact. " : "Contact is lost. "),
             error?.message, data !== null && ` This page shows the state of ${clock(receivedMs)}.`,
             " It keeps trying."));
@@ -135,6 +136,7 @@ function draw() {
 
 addEventListener("hashchange", () => {
     closeDialog();
+    current = null;
     poll();
     // As after loading a page: a keyboard and a screen reader begin at its top.
     queueMicrotask(() => {

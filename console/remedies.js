@@ -4,8 +4,8 @@
 import { commandButton } from "./dialog.js";
 import { h } from "./dom.js";
 import { summaryFeed } from "./feed.js";
-import { moment, words } from "./format.js";
-import { LEVEL_TONES, commandLine, hostLink, name, pill, time } from "./widgets.js";
+import { findingTitle, moment } from "./format.js";
+import { LEVEL_TONES, commandLine, hostLink, labelled, name, pill, time } from "./widgets.js";
 
 /**
  * Binds an action to the failure that the page shows for its host. The API refuses it once the
@@ -29,9 +29,13 @@ function forShownFailure(action) {
  * @param {Child} [more] further buttons
  * @returns {Child}
  */
-export function drawRemedy({ advice, command }, actions, more) {
+export function drawRemedy(remedy, actions, more) {
+    // The remedy of a finding is one text, which may end with its command.
+    const [, advice = remedy.advice, command = remedy.command] =
+        /^(.*): (masakari-\w+ [^,;]*)$/.exec(remedy.command ? "" : remedy.advice ?? "") ?? [];
+
     return [
-        advice !== null && h("p", null, h("strong", null, "To do: "), advice, command && ":"),
+        labelled("To do", advice !== null && command ? `${advice}:` : advice),
         h("div.remedy", null, command && commandLine(command), h("div.buttons", null,
             actions.map((action) => action !== null &&
                 commandButton(forShownFailure(action), { isRemedy: true })), more)),
@@ -45,11 +49,11 @@ export function drawFinding(finding) {
 
     return h("article.card.marked", { class: tone },
         h("div.head", null,
-            h("h3", null, words(finding.name), host !== null ? [" on ", hostLink(host)]
-                : segment !== null && [" in ", name(segment)]),
+            h("h3", { title: finding.name }, findingTitle(finding.name), host !== null ? [": ", hostLink(host)]
+                : segment !== null && [": segment ", name(segment)]),
             h("span.soft", null, finding.since !== null && ["since ", time(finding.since), " "],
               pill(tone, acknowledged === null ? finding.level : "acknowledged"))),
-        h("p", null, finding.text),
+        labelled("Why", finding.text),
         acknowledged !== null && h("p.soft", null, "Acknowledged by ", name(acknowledged.user),
             acknowledged.until !== null && ` until ${moment(acknowledged.until)}`, ": ",
             name(acknowledged.reason)),

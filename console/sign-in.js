@@ -2,7 +2,7 @@
 // Signing in and out. masakari-api passes Keystone's credentials on, and the page keeps only the
 // token.
 
-import { SLOW_MS, asApiError, get, post, session, setCredential } from "./api.js";
+import { ApiError, SLOW_MS, asApiError, get, post, session, setCredential } from "./api.js";
 import { h, redraw } from "./dom.js";
 import { commandLine, form, input } from "./widgets.js";
 
@@ -26,6 +26,11 @@ const METHODS = {
     token: { label: "Token", fields: [secret("token", "Token")] },
 };
 
+const NO_READER = "You may not use the console, which needs the rights of a reader or an operator.";
+/** What the user is told when a token is refused, by the status. */
+const REFUSALS = new Map([[401, "The token is not valid. It may have expired or been revoked."],
+                          [403, NO_READER]]);
+
 /** @type {"keystone" | "token" | "noauth2" | null} */
 let strategy = null;
 /** @type {Record<string, string>} */
@@ -38,8 +43,7 @@ async function identify() {
     const caller = await get("caller", SLOW_MS);
 
     if (caller.rules["masakari_c:summary:get"] !== true) {
-        throw new Error(`${caller.user ?? "This token"} may not use the console, which needs ` +
-                        "the rights of a reader or an operator.");
+        throw new ApiError(403, NO_READER);
     }
     session.caller = caller;
     session.notice = "";
@@ -55,14 +59,11 @@ async function attempt(steps) {
     try {
         await steps();
     } catch (thrown) {
-        const { status } = asApiError(thrown);
-        const isRefused = !(thrown instanceof Error) || !("status" in thrown) ||
-            status === 401 || status === 403;
+        const { status, message } = asApiError(thrown);
+        const refusal = session.credential === null ? undefined : REFUSALS.get(status);
 
-        session.notice = status === 401 && session.credential !== null
-            ? "The token is not valid. It may have expired or been revoked."
-            : /** @type {Error} */ (thrown).message;
-        if (isRefused) {
+        session.notice = refusal ?? message;
+        if (refusal !== undefined) {
             setCredential(null);
         }
     }
@@ -92,7 +93,7 @@ function signIn(method) {
         values.password = values.secret = values.token = "";
         setCredential(null);
         if (method === "token" && !/^[!-~]+$/.test(body.token)) {
-            throw new Error("This is not a token: it has spaces or unusual characters.");
+            throw new ApiError(400, "This is not a token: it has spaces or unusual characters.");
         }
         setCredential(method === "token" ? { token: body.token, isIssued: false }
             : { token: (await post("sign-in", { method, ...body })).token, isIssued: true });

@@ -5,7 +5,7 @@
 import { commandButton } from "./dialog.js";
 import { h } from "./dom.js";
 import { count, number, words } from "./format.js";
-import { address, hostLook, input, name, nothing, pill, section } from "./widgets.js";
+import { address, drainingHosts, hostLook, input, name, nothing, pill, section } from "./widgets.js";
 
 const MAX_NAMED = 60; // of all hosts that are shown; above it there are dots
 const MAX_NAMED_IN_SEGMENT = 6; // beside dots
@@ -16,7 +16,9 @@ const { compare } = new Intl.Collator("en", { numeric: true });
 
 /** @param {Tile} host @returns {number} */
 function rankOf(host) {
-    return host.needs_operator || host.down > 0 ? -1 : GRAVEST_FIRST.indexOf(hostLook(host).tone);
+    const rank = GRAVEST_FIRST.indexOf(hostLook(host).tone);
+
+    return host.down > 0 ? 0 : host.needs_operator ? Math.min(rank, FIRST_CALM - 1) : rank;
 }
 
 /** @param {Tile} host */
@@ -26,13 +28,14 @@ function drawTile(host) {
         host.down > 0 ? `${count(host.down, "instance")} down`
             : host.instances !== null && count(host.instances, "instance"),
         host.down === 0 && Boolean(host.unprotected) && `${host.unprotected} unprotected`,
+        host.needs_operator && host.down === 0 && "needs you",
         host.reserved && "reserved",
     ].filter(Boolean).join(", ");
 
     return h("a.tile", { key: host.name, href: address("host", { name: host.name }),
                          class: rankOf(host) < 1 ? `${tone} alarm` : tone },
         h("b", null, name(host.name)),
-        h("span.tone", null, text, host.needs_operator && ", needs you"),
+        h("span.tone", null, text),
         h("small", { class: host.down > 0 && "tone failed" }, details));
 }
 
@@ -76,9 +79,11 @@ export function drawHosts(summary, filter) {
     const search = (filter.search ?? "").trim().toLowerCase();
     /** @param {string} text */
     const fits = (text) => text.toLowerCase().includes(search);
+    const draining = drainingHosts(summary);
     const segments = summary.segments
         .filter((segment) => filter.segment === undefined || segment.name === filter.segment)
         .map((segment) => ({ ...segment, hosts: segment.hosts
+            .map((host) => draining.has(host.name) ? { ...host, isDraining: true } : host)
             .filter((host) => fits(segment.name) || fits(host.name) || fits(hostLook(host).text))
             .sort((a, b) => rankOf(a) - rankOf(b) || compare(a.name, b.name)) }))
         .filter((segment) => segment.hosts.length > 0 || search === "");

@@ -5,7 +5,7 @@ import { commandButton } from "./dialog.js";
 import { h } from "./dom.js";
 import { clock, count, duration, nowMs, number, toMs, words } from "./format.js";
 import { drawRemedy } from "./remedies.js";
-import { address, hostLink, name, pill, time } from "./widgets.js";
+import { address, hostLink, labelled, name, pill, time } from "./widgets.js";
 
 const TICKS_S = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 21600, 43200];
 const MIN_WIDTH = 0.6; // percent, so that a step that took no time is visible
@@ -46,8 +46,8 @@ function drawTimeline(startMs, endMs, bars) {
     const ticks = [1, 2, 3, 4].map((i) => i * tick).filter((ms) => ms < lengthMs * 0.88);
     const grid = { backgroundSize: `${tick * 100 / lengthMs}% 100%` };
 
-    /** @param {Bar} bar */
-    const drawBar = (bar) => {
+    /** @param {Bar} bar @param {number} i */
+    const drawBar = (bar, i) => {
         const from = bar.startMs ?? endMs;
         const to = bar.endMs ?? endMs;
         const width = Math.max(percent(to) - percent(from), MIN_WIDTH);
@@ -61,7 +61,7 @@ function drawTimeline(startMs, endMs, bars) {
                     "aria-label": `from ${clock(from)} to ${isOpen ? "now" : clock(to)}`,
                     style: { marginLeft: `${Math.min(percent(from), 100 - width)}%`,
                              width: `${width}%` } }),
-                bar.note !== null && h("p.why", null, bar.note)),
+                bar.note !== null && bar.note !== bars[i - 1]?.note && h("p.why", null, bar.note)),
             h("div.took", { role: "cell", class: bar.result !== null && "tone" },
               bar.result ?? `${duration(to - from)}${isOpen ? " so far" : ""}`));
     };
@@ -128,10 +128,9 @@ export function drawFailure(failure, { maxInstances, withRemedy = false }) {
         h("div.head", null, h("h3", null, h("a.plain", {
             href: address("host", { name: failure.host }) }, failure.title)),
           pill(...FAILURE_RESULTS[failure.result])),
-        h("p.soft", null, time(failure.began_at), ".",
+        h("p.soft", null, "Began ", time(failure.began_at), ".",
           nWanted > 0 && ` ${number(nBack)} of ${count(nWanted, "instance")} back.`),
-        withRemedy && failure.reason !== null &&
-            h("p", null, h("strong", null, "Waits for: "), failure.reason),
+        withRemedy && labelled("Waits for", failure.reason),
         withRemedy && drawRemedy(failure, [failure.action]),
         drawTimeline(toMs(failure.began_at), msOrNull(failure.ended_at) ?? nowMs(),
                      [...steps, ...outages.slice(0, maxInstances).map(outageBar)]),
@@ -161,6 +160,17 @@ function stepBar(step) {
              result: isTimed ? null : step.state };
 }
 
+/**
+ * Chooses open work, and then the newest that was ordered lately.
+ * @param {number} maxAgeMs @param {number} max @returns {(all: Work[]) => Work[]}
+ */
+export function recentWork(maxAgeMs, max) {
+    return (all) => [
+        ...all.filter(({ state }) => state === "open"),
+        ...all.filter(({ state, since }) => state !== "open" && nowMs() - toMs(since) < maxAgeMs),
+    ].slice(0, max);
+}
+
 /** @param {Work} work @param {number} maxInstances @returns {Child} */
 export function drawWork(work, maxInstances) {
     const order = Object.keys(STEP_TONES);
@@ -177,10 +187,11 @@ export function drawWork(work, maxInstances) {
           h("span.buttons", null, pill(...WORK_STATES[work.state]),
             work.state === "open" && work.cancelled_by === null &&
                 commandButton({ command: "work cancel", work: work.id, host: work.host }))),
-        h("p.soft", null, time(work.since), ", by ", name(work.user), ".",
+        h("p.soft", null, "Requested ", time(work.since), " by ", name(work.user),
+          work.user_reason !== null && [": ", name(work.user_reason)], ".",
           nWanted > 0 && ` ${number(nDone)} of ${count(nWanted, "instance")} done.`,
           work.cancelled_by !== null && [" Cancelled by ", name(work.cancelled_by), "."]),
-        work.reason !== null && h("p", null, work.reason),
+        labelled(work.state === "open" ? "Waiting" : "Why", work.reason),
         drawTimeline(startMs, endMs, bars.slice(0, maxInstances)),
         drawRest(bars.length - maxInstances, address("recoveries", { host: work.host })));
 }

@@ -52,6 +52,7 @@ interface Tile {
     down: number;
     instances: number | null;
     unprotected: number | null;
+    isDraining?: boolean; // the console adds it
 }
 
 interface Segment {
@@ -75,7 +76,7 @@ interface Summary {
     engines: number;
     findings_current: boolean;
     down: { instances: number; hosts_not_counted: number; hosts_silent: number; left_down: number;
-            text: string };
+            estimated: number; text: string };
     needs: Need[];
     needs_total: number;
     protection: { state: "protected" | "not_verified" | "partial" | "unprotected" | "unknown";
@@ -202,6 +203,7 @@ interface Work {
     kind: "drain" | "move_back" | "power_on" | "move" | "start" | "stop";
     host: string;
     user: string;
+    user_reason: string | null;
     since: Time;
     state: "open" | "done" | "failed" | "cancelled";
     cancelled_by: string | null;
@@ -210,7 +212,8 @@ interface Work {
 }
 
 interface Events extends Page {
-    events: { time: Time; kind: string; host: string | null; text: string }[];
+    events: { time: Time; kind: string; host: string | null; text: string;
+              caller: { user: string | null; door: string | null } | null }[];
 }
 
 /** The answer to a command. */

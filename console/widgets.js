@@ -10,15 +10,16 @@ export const LEVEL_TONES = { critical: "failed", problem: "failed", warning: "he
 
 /** @type {Record<HostState, Tone>} */
 const STATE_TONES = { in_service: "done", suspect: "failed", fencing: "failed",
-                      evacuating: "running", down: "failed", returning: "held", degraded: "held",
+                      evacuating: "running", down: "held", returning: "held", degraded: "held",
                       maintenance: "step" };
 
 /**
  * A host is green only if it is known to be well.
- * @param {{state: HostState, missing: boolean, verified: boolean, finding: Level | null}} host
+ * @param {{state: HostState, missing: boolean, verified: boolean, finding: Level | null,
+ *     isDraining?: boolean}} host
  * @returns {{tone: Tone, text: string}}
  */
-export function hostLook({ state, missing, verified, finding }) {
+export function hostLook({ state, missing, verified, finding, isDraining }) {
     if (missing && ["in_service", "maintenance", "degraded", "returning"].includes(state)) {
         return { tone: state === "maintenance" ? "held" : "failed",
                  text: state === "in_service" ? "missing" : `${words(state)}, missing` };
@@ -26,12 +27,20 @@ export function hostLook({ state, missing, verified, finding }) {
     if (state !== "in_service") {
         return { tone: STATE_TONES[state], text: words(state) };
     }
+    if (isDraining) {
+        return { tone: "running", text: "draining" };
+    }
     if (finding !== null) {
         return { tone: finding === "critical" ? "failed" : "held", text: `has a ${
             finding === "critical" ? "critical finding" : finding}` };
     }
     return verified ? { tone: "done", text: "in service" }
                     : { tone: "ignored", text: "not verified" };
+}
+
+/** @param {Summary} summary @returns {Set<string>} the hosts that are being drained */
+export function drainingHosts({ work }) {
+    return new Set(work.filter(({ kind }) => kind === "drain").map(({ host }) => host));
 }
 
 /** @param {string} page @param {import("./api.js").Query} [query] @returns {string} */
@@ -58,6 +67,11 @@ export function pill(tone, text) {
 export function time(at) {
     return h("time", { dateTime: `${at.slice(0, 19)}Z`, title: `${at.slice(0, 19)} UTC` },
              moment(at));
+}
+
+/** @param {string} label @param {string | null} text nothing is drawn without it */
+export function labelled(label, text) {
+    return text !== null && h("p", null, h("strong", null, `${label}: `), text);
 }
 
 /** @param {string} command one click selects it */
@@ -152,8 +166,13 @@ export function form(classes, submit, ...content) {
  */
 export function filters(page, fields, values) {
     const apply = () => {
+        const before = location.hash;
+
         location.hash = address(page, Object.fromEntries(
             fields.map(({ key }) => [key, values[key]?.trim()])));
+        if (location.hash === before) {
+            dispatchEvent(new Event("hashchange"));
+        }
     };
 
     return form("filters card", apply, fields.map((field) => input(field, values)),

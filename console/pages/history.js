@@ -12,7 +12,7 @@ const PAGE = 50;
 const FILTERS = [
     { key: "search", label: "Text, user or reason", type: "search" },
     { key: "host", label: "Host" },
-    { key: "instance", label: "Instance (name or UUID)" },
+    { key: "instance", label: "Instance" },
     { key: "since", label: "Period", choices: [["", "Any time"], ...PERIODS] },
 ];
 

@@ -4,14 +4,17 @@
 import { queryText } from "../api.js";
 import { commandButton } from "../dialog.js";
 import { h } from "../dom.js";
-import { Feed } from "../feed.js";
-import { drawInstances, forecastFeed, isExcluded, loadButton } from "../forecast.js";
+import { Feed, WorkFeed } from "../feed.js";
+import { drawInstances, forecastFeed, instanceName, isExcluded, loadButton } from "../forecast.js";
 import { count, moment, number, words } from "../format.js";
 import { drawFinding, drawRemedy } from "../remedies.js";
-import { drawFailure, drawWork } from "../timeline.js";
-import { address, fed, hostLook, name, nothing, pill, section, table, time } from "../widgets.js";
+import { drawFailure, drawWork, recentWork } from "../timeline.js";
+import {
+    address, drainingHosts, fed, hostLook, name, nothing, pill, section, table, time,
+} from "../widgets.js";
 import { drawEvents } from "./history.js";
 
+const DAY_MS = 86400000;
 const MAX_INSTANCES = 12; // on a timeline
 
 /** @type {Record<HostState, string[]>} What is offered; the API may still refuse it. */
@@ -43,18 +46,18 @@ function drawCommands(host) {
     }));
 }
 
-/** @param {Host} host @returns {{tone: Tone, text: string}} */
-function lookOf(host) {
+/** @param {Host} host @param {boolean} [isDraining] @returns {{tone: Tone, text: string}} */
+function lookOf(host, isDraining) {
     const open = host.findings.filter(({ acknowledged }) => acknowledged === null);
     const finding = /** @type {Level[]} */ (["critical", "problem", "warning"])
         .find((level) => open.some((one) => one.level === level)) ?? null;
 
-    return hostLook({ ...host, missing: host.missing_since !== null, finding });
+    return hostLook({ ...host, missing: host.missing_since !== null, finding, isDraining });
 }
 
-/** @param {Host} host @returns {Child} */
-function drawHeading(host) {
-    const { tone, text } = lookOf(host);
+/** @param {Host} host @param {Summary} summary @returns {Child} */
+function drawHeading(host, summary) {
+    const { tone, text } = lookOf(host, drainingHosts(summary).has(host.name));
 
     return h("div.head.page-head", { key: "heading" },
         h("div", null, h("h1", null, name(host.name), " ", pill(tone, text)),
@@ -84,7 +87,7 @@ function drawWait(host) {
 function drawDown({ down }) {
     return down.length > 0 && section("Instances that are down", null, h("div.card", null,
         table(["Instance", "Since", "Why", ""], down.map((instance) => [
-            h("b", { title: instance.uuid }, name(instance.name ?? instance.uuid)),
+            instanceName(instance),
             instance.since !== null && time(instance.since),
             instance.reason ?? words(instance.state),
             h("span.buttons.end", null, commandButton({
@@ -92,17 +95,24 @@ function drawDown({ down }) {
                 instance_name: instance.name }))]))));
 }
 
-/** @param {Forecast} forecast @param {Summary} summary @returns {Child} */
-function drawForecast(forecast, { backend }) {
+/** @param {Forecast} forecast @param {Host} host @param {Summary} summary @returns {Child} */
+function drawForecast(forecast, host, { backend }) {
     const wanted = forecast.instances.filter((instance) => !isExcluded(instance));
     const nBack = wanted.filter(({ outcome }) => outcome === "recovered").length;
 
-    return forecast.instances.length === 0 ? nothing("No instance is on this host.")
-        : h("div.card.forecast", null,
-            h("p.verdict", null, `If this host fails, ${number(nBack)} of ${
-                count(wanted.length, "instance")} would come back.`,
-              forecast.next_marker !== null && " It has more; masakari-status what-if lists all."),
-            drawInstances(forecast, { withHost: false, withCommands: backend === "libvirt" }));
+    if (forecast.instances.length === 0) {
+        return nothing("No instance is on this host.");
+    }
+    if (host.missing_since !== null) { // a forecast of its failure would be confusing
+        return h("div.card", null, table(["Instance", "Should be", "Now"], forecast.instances.map(
+            (instance) => [instanceName(instance), instance.wanted,
+                           instance.down !== null && pill("failed", "down")])));
+    }
+    return h("div.card.forecast", null,
+        h("p.verdict", null, `If this host fails, ${number(nBack)} of ${
+            count(wanted.length, "instance")} would come back.`,
+          forecast.next_marker !== null && " It has more; masakari-status what-if lists all."),
+        drawInstances(forecast, { withHost: false, withCommands: backend === "libvirt" }));
 }
 
 /** @param {{monitors: Monitor[]}} answer @returns {Child} */
@@ -123,8 +133,7 @@ export function openHost({ name: host = "" }) {
     const record = new Feed(`hosts/${encodeURIComponent(host)}`);
     /** @type {Feed<Failures>} */
     const outages = new Feed(`outages${queryText({ host, since: "24h", limit: 3 })}`);
-    /** @type {Feed<{work: Work[]}>} */
-    const planned = new Feed(`work${queryText({ host, limit: 2 })}`);
+    const planned = new WorkFeed(`work${queryText({ host })}`, recentWork(DAY_MS, 3));
     /** @type {Feed<{monitors: Monitor[]}>} */
     const monitors = new Feed(`monitors${queryText({ host })}`);
     /** @type {Feed<Events>} */
@@ -148,19 +157,19 @@ export function openHost({ name: host = "" }) {
         title: host,
         feeds: [record, outages, planned, monitors, events],
         draw: (summary) => fed(record, ({ host: now }) => [
-            drawHeading(now),
+            drawHeading(now, summary),
             drawWait(now),
             now.findings.length > 0 && section("Findings", null, now.findings.map(drawFinding)),
-            Boolean(outages.data?.failures.length || planned.data?.work.length) &&
+            Boolean(outages.data?.failures.length || planned.data?.length || outages.error) &&
                 section("Recoveries and planned work",
                     h("a", { href: address("recoveries", { host, since: "30d" }) }, "Earlier"),
                     fed(outages, ({ failures }) => failures.map(
                         (failure) => drawFailure(failure, { maxInstances: MAX_INSTANCES }))),
-                    fed(planned, ({ work }) => work.map((one) => drawWork(one, MAX_INSTANCES)))),
+                    fed(planned, (work) => work.map((one) => drawWork(one, MAX_INSTANCES)))),
             drawDown(now),
             section("Instances and what-if", loadButton(forecast, "Try again"), isOutdated(now)
                 ? nothing("The host's state has changed. Refresh to list its instances again.")
-                : fed(forecast, (answer) => drawForecast(answer, summary))),
+                : fed(forecast, (answer) => drawForecast(answer, now, summary))),
             section("Monitors", null, fed(monitors, drawMonitors)),
             section("Latest events", h("a", { href: address("history", { host }) }, "All"),
                     fed(events, drawEvents)),

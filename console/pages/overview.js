@@ -3,13 +3,14 @@
 
 import { queryText } from "../api.js";
 import { h } from "../dom.js";
-import { Feed, summaryFeed } from "../feed.js";
-import { count, number } from "../format.js";
+import { Feed, WorkFeed, summaryFeed } from "../feed.js";
+import { count, findingTitle, number } from "../format.js";
 import { drawRemedy } from "../remedies.js";
 import { drawHosts } from "../tiles.js";
-import { drawFailure, drawWork } from "../timeline.js";
-import { LEVEL_TONES, address, fed, section, time } from "../widgets.js";
+import { drawFailure, drawWork, recentWork } from "../timeline.js";
+import { LEVEL_TONES, address, fed, labelled, section, time } from "../widgets.js";
 
+const HOUR_MS = 3600000;
 const MAX_NEEDS = 4;
 const MAX_CARDS = 3;
 const MAX_INSTANCES = 6;
@@ -24,6 +25,11 @@ function whatIsDown({ down, states, engines }) {
     const nFailed = states.suspect + states.fencing + states.evacuating;
     const { text } = down;
 
+    if (down.estimated > 0) {
+        return { tone: "failed", answer: count(down.instances + down.estimated, "instance"),
+                 text: `That includes the last count of ${
+                     count(down.hosts_not_counted, "missing host")}.` };
+    }
     if (down.instances > 0) {
         return { tone: "failed", answer: count(down.instances, "instance"), text };
     }
@@ -41,11 +47,16 @@ function whatIsDown({ down, states, engines }) {
                            : { tone: "done", answer: "Nothing", text };
 }
 
+/** @param {Need} need @returns {string} */
+function titleOf({ title, finding }) {
+    return finding === null ? title : title.replace(finding, findingTitle(finding));
+}
+
 /** @param {Summary} summary @returns {Answer} */
 function whatNeedsYou({ needs, needs_total: n, findings_current: areCurrent, recoveries }) {
     if (n > 0) {
         return { tone: LEVEL_TONES[needs[0].level], answer: count(n, "thing"),
-                 text: `${needs[0].title}${n > 1 ? `, and ${number(n - 1)} more` : ""}.` };
+                 text: `${titleOf(needs[0])}${n > 1 ? `, and ${number(n - 1)} more` : ""}.` };
     }
     if (!areCurrent) {
         return { ...UNKNOWN, text: "No engine keeps the findings current." };
@@ -60,10 +71,15 @@ const PROTECTION = { protected: ["done", "Yes"], not_verified: ["ignored", "Not 
                      unknown: ["ignored", "Unknown"] };
 
 /** @param {Summary} summary @returns {Answer} */
-export function howProtected({ protection }) {
+export function howProtected({ protection, down }) {
     const [tone, answer] = PROTECTION[protection.state];
 
-    return { tone, answer, text: protection.text };
+    if (protection.state === "protected" && protection.protected === 0) {
+        return { tone: "ignored", answer: "No instance", text: "None is on a host in service." };
+    }
+    return protection.state === "protected" && down.hosts_not_counted > 0
+        ? { tone, answer: "The rest is", text: protection.text }
+        : { tone, answer, text: protection.text };
 }
 
 /** @param {string} question @param {Answer} known @param {string} href */
@@ -75,14 +91,14 @@ export function drawAnswer(question, known, href) {
 }
 
 /** @param {Need} need */
-export function drawNeed(need) {
+function drawNeed(need) {
     const href = need.kind === "finding" || need.host === null
         ? address("protection") : address("host", { name: need.host });
 
     return h("article.card.marked.need", { class: LEVEL_TONES[need.level] },
-        h("div.head", null, h("h3", null, h("a.plain", { href }, need.title)),
+        h("div.head", null, h("h3", null, h("a.plain", { href }, titleOf(need))),
           need.since !== null && h("small", null, "since ", time(need.since))),
-        need.text !== null && h("p", null, need.text),
+        labelled("Why", need.text),
         drawRemedy(need, need.actions));
 }
 
@@ -100,11 +116,18 @@ function drawNeeds({ needs, needs_total: n }, isAll) {
 export function openOverview(query) {
     /** @type {Feed<Failures>} */
     const recent = new Feed(`outages${queryText({ since: "1h", limit: MAX_CARDS })}`);
+    const planned = new WorkFeed("work", recentWork(HOUR_MS, MAX_CARDS));
     const filter = { ...query };
+
+    const drawRecent = () => Boolean(recent.data?.failures.length || planned.data?.length) &&
+        section("Recoveries and planned work", h("a", { href: address("recoveries") }, "All"),
+            fed(recent, ({ failures }) => failures.map(
+                (failure) => drawFailure(failure, { maxInstances: MAX_INSTANCES }))),
+            fed(planned, (work) => work.map((one) => drawWork(one, MAX_INSTANCES))));
 
     return {
         title: "Overview",
-        feeds: [recent],
+        feeds: [recent, planned],
         draw: (summary) => [
             h("h1.unseen", null, "Overview"),
             h("div.answers", { key: "answers" },
@@ -112,16 +135,8 @@ export function openOverview(query) {
                 drawAnswer("What needs you?", whatNeedsYou(summary), address("", { needs: "all" })),
                 drawAnswer("Are you protected?", howProtected(summary), address("protection"))),
             drawNeeds(summary, query.needs === "all"),
-            // A long list of hosts would push these out of sight; a short one comes first.
-            (summary.segments.length > MAX_CARDS ? [0, 1] : [1, 0]).map((part) => part === 1
-                ? drawHosts(summary, filter)
-                : (summary.work.length > 0 || Boolean(recent.data?.failures.length)) &&
-                    section("Recoveries and planned work",
-                        h("a", { href: address("recoveries") }, "All"),
-                        summary.work.slice(0, MAX_CARDS).map(
-                            (work) => drawWork(work, MAX_INSTANCES)),
-                        fed(recent, ({ failures }) => failures.map((failure) =>
-                            drawFailure(failure, { maxInstances: MAX_INSTANCES }))))),
+            drawHosts(summary, filter),
+            drawRecent(),
         ],
     };
 }

@@ -3,8 +3,8 @@
 
 import { queryText } from "../api.js";
 import { h } from "../dom.js";
-import { Feed } from "../feed.js";
-import { drawFailure, drawWork } from "../timeline.js";
+import { Feed, WorkFeed } from "../feed.js";
+import { drawFailure, drawWork, recentWork } from "../timeline.js";
 import { PERIODS, fed, filters, nothing, pager, section } from "../widgets.js";
 
 const PAGE = 20;
@@ -12,7 +12,7 @@ const PAGE = 20;
 /** @type {import("../widgets.js").Field[]} */
 const FILTERS = [
     { key: "host", label: "Host" },
-    { key: "instance", label: "Instance (name or UUID)" },
+    { key: "instance", label: "Instance" },
     { key: "project", label: "Project ID" },
     { key: "since", label: "Period", choices: PERIODS },
 ];
@@ -24,14 +24,13 @@ export function openRecoveries(query) {
     /** @type {Feed<Failures>} */
     const outages = new Feed(
         `outages${queryText({ host, instance, project, since, marker, limit: PAGE })}`);
-    /** @type {Feed<{work: Work[]}>} */
-    const planned = new Feed(`work${queryText({ host, limit: PAGE })}`);
+    const planned = new WorkFeed(`work${queryText({ host })}`, recentWork(Infinity, PAGE));
     const hasWork = (instance ?? project ?? marker) === undefined;
     const maxInstances = host === undefined ? 12 : Infinity;
 
     /** @param {string} title @param {boolean} isOpen @returns {Child} */
     const drawPlanned = (title, isOpen) => {
-        const work = planned.data?.work.filter(({ state }) => (state === "open") === isOpen) ?? [];
+        const work = planned.data?.filter(({ state }) => (state === "open") === isOpen) ?? [];
 
         return work.length > 0 && section(
             title, null, fed(planned, () => work.map((one) => drawWork(one, maxInstances))));

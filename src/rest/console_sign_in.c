@@ -65,12 +65,6 @@ end_attempt(void)
 
 /* ---- Keystone ---------------------------------------------------------------------------- */
 
-static const char *
-strategy_of(const MskRestCall *call)
-{
-    return msk_config_string(call->config, "DEFAULT", "auth_strategy");
-}
-
 /* The caller is not known, so the cause, which names Keystone's internal URL, is only logged. */
 static void
 answer_unavailable(MskApiCall *api, const char *cause)
@@ -85,7 +79,7 @@ call_keystone(MskRestCall *call, const MskHttpClientRequest *request, MskHttpAns
 {
     g_autoptr(GError) error = NULL;
 
-    if (!g_str_equal(strategy_of(call), "keystone")) {
+    if (call->api->settings->strategy != MSK_AUTH_KEYSTONE) {
         msk_rest_fault(call->api, 409, "this masakari-api does not use Keystone");
         return false;
     }
@@ -185,8 +179,11 @@ read_credentials(json_t *body, MskKeystoneAuth *ret, GError **error)
 static json_t *
 show_strategy(MskRestCall *call, GError **error)
 {
+    static const char *const names[] = {
+        [MSK_AUTH_KEYSTONE] = "keystone", [MSK_AUTH_TOKEN] = "token", [MSK_AUTH_NONE] = "noauth2"};
+
     (void) error;
-    return json_pack("{s:s}", "strategy", strategy_of(call));
+    return json_pack("{s:s}", "strategy", names[call->api->settings->strategy]);
 }
 
 static json_t *

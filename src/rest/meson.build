@@ -15,6 +15,7 @@ rest_sources = files(
 openapi_parts = files(
   'openapi/base.json',
   'openapi/commands.json',
+  'openapi/console.json',
   'openapi/views.json',
 )
 openapi_text = custom_target('openapi', input: openapi_parts, output: 'openapi_text.c',
