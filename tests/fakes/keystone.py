@@ -40,7 +40,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         if status != 204:
             self.wfile.write(data)
 
-    do_GET = do_POST = _answer
+    do_GET = do_POST = do_DELETE = _answer
 
     def log_message(self, *_):
         """Nothing: tests look at what was asked."""

@@ -131,6 +131,16 @@ def functional_full(stage: Stage) -> None:
     stage.pytest(build_plain(stage), ["-m", "plain_build", "tests/functional"])
 
 
+def console(stage: Stage) -> None:
+    """the console in Chromium, against the real programs under ASan and UBSan"""
+    stage.pytest(build_asan(stage), [*NOT_FULL, "tests/console"], SANITIZER_ENV, workers=2)
+
+
+def console_full(stage: Stage) -> None:
+    """the same without sanitizers, and with 2,000 hosts"""
+    stage.pytest(build_plain(stage), ["tests/console"], workers=2)
+
+
 def asan_full(stage: Stage) -> None:
     """all unit and contract tests, the simulator and the other functional tests, under ASan"""
     build = build_asan(stage)
@@ -281,6 +291,8 @@ STAGES = {
     "functional": Plan(functional, GUESTS),
     "functional-plain": Plan(functional_plain, GUESTS),
     "functional-full": Plan(functional_full, GUESTS, "grafana"),
+    "console": Plan(console, TEST),
+    "console-full": Plan(console_full, TEST),
     "cloud": Plan(cloud, f"{TEST} cloud"),
     # It has up to three clouds at a time. Beside it, the Nova of a chain takes 40 s for a start.
     "cloud-full": Plan(cloud_full, f"{TEST} cloud chain", "consul kubernetes mysql8 mysql9",
@@ -313,9 +325,9 @@ GROUPS = {
     "quick": ["lint-changed", "unit-quick", "contract"],
     "check": ["style", "analysis", "unit", "asan", "fuzz", "tsan",
               "role", "chain", "functional", "bare", "cloud", "functional-plain", "cluster",
-              "packages", "contract"],
+              "packages", "console", "contract"],
     "full": ["style", "unit-full", "fuzz", "analysis-full", "contract", "model",
              "role-full", "functional-full", "cloud-full", "chain-full", "chain-installed",
              "chain-bmc", "storage", "ceph", "neutron", "cluster-full", "asan-full",
-             "packages-full", "bare-full", "image-full", "tsan-full"],
+             "packages-full", "bare-full", "image-full", "console-full", "tsan-full"],
 }

@@ -28,6 +28,7 @@ FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--h
 
 class Browser:
     """One window of one browser."""
+    BACKSPACE, TAB, ENTER, ESCAPE = "\ue003", "\ue004", "\ue007", "\ue00c"  # for type()
 
     def __init__(self):
         missing = [name for name in ("chromium", "chromedriver") if shutil.which(name) is None]
@@ -85,7 +86,26 @@ class Browser:
 
     def open(self, path):
         """Shows a file."""
-        self._do("url", url=pathlib.Path(path).resolve().as_uri())
+        self.go(pathlib.Path(path).resolve().as_uri())
+
+    def go(self, url):
+        """Loads a page."""
+        self._do("url", url=url)
+
+    def click(self, element, times=1):
+        """Clicks with the mouse on an element that run() has returned; twice is a double click."""
+        self.run("arguments[0].scrollIntoView({block: 'center'})", element)
+        x, y = self.run("const box = arguments[0].getBoundingClientRect();"
+                        " return [box.x + box.width / 2, box.y + box.height / 2]", element)
+        for count in range(1, times + 1):
+            for kind in ("mousePressed", "mouseReleased"):
+                self._do("goog/cdp/execute", cmd="Input.dispatchMouseEvent", params={
+                    "type": kind, "x": x, "y": y, "button": "left", "clickCount": count})
+
+    def type(self, text):
+        """Presses keys."""
+        self._do("actions", actions=[{"type": "key", "id": "keyboard", "actions": [
+            {"type": kind, "value": key} for key in text for kind in ("keyDown", "keyUp")]}])
 
     def look(self, width, dark=False, media=""):
         """From now on the window is so wide, and the user prefers this colour scheme. `media` is

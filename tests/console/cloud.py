@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A protected cloud for the console: our API with tokens and an engine, a model of Nova, and
+simulated BMCs.
+
+    with Cloud({"rack1": ["cmp1", "cmp2"]}, with_bmc=["cmp1"]) as cloud:
+        cloud.nova.boot("cmp1", "web")
+        cloud.start()
+        cloud.fail("cmp1", with_its_bmc=True)
+"""
+import contextlib
+import functools
+import uuid
+
+from fakes.nova import ModelNova
+from kit.pacemaker.fencing import write_devices
+from kit.product.findings import check_in
+from kit.product.recovery_site import Site
+from kit.servers.bmc import Bmc, Chassis
+
+OPERATOR = "alice"
+
+
+class Cloud(contextlib.ExitStack):
+    """`segments` is {name: [host]}. Hosts without a BMC are fenced by their Pacemaker."""
+
+    def __init__(self, segments, with_bmc=(), nova=None):
+        super().__init__()
+        self.segments = segments
+        self.nova = self.enter_context(
+            nova or ModelNova(hosts=[host for hosts in segments.values() for host in hosts]))
+        self.site = Site(self.nova)
+        self.services = self.enter_context(self.site.services)
+        self.url = f"http://127.0.0.1:{self.services.port}/console/"
+        self.bmcs = {host: Bmc(self.services.dir / host, Chassis(
+            functools.partial(self._has_power, host), functools.partial(self.nova.kill_host, host),
+            functools.partial(self.nova.start_host, host))) for host in with_bmc}
+        self.api = self.engine = self.token = None
+
+    def _has_power(self, host):
+        return self.nova.hosts[host].died_at is None
+
+    def start(self, check_interval=1):
+        """Starts the programs; the monitors of all hosts have checked in."""
+        options = self.services.options
+        options["DEFAULT"]["duplicate_notification_detection_interval"] = 0
+        options["checks"]["interval"] = check_interval
+        options["host_failure"]["shared_instance_disks"] = "true"
+        options["fencing"] = {"devices_file": write_devices(self.services.dir / "fencing.conf", {
+            host: {**self.enter_context(bmc).device(), "timeout": 3}
+            for host, bmc in self.bmcs.items()})}
+        self.services.db_sync()
+        # Without tokens for now, or each host's monitors would need one.
+        api = self.services.api(log_name="first-api")
+        for name, hosts in self.segments.items():
+            self.site.segment_of("auto", *hosts, name=name)
+            for host in hosts:
+                self._check_in(host)
+        api.stop()
+        self.services.use_tokens(OPERATOR)
+        self.token = self.services.rest.token
+        self.api = self.services.api()
+        self.engine = self.site.engine()
+
+    def _check_in(self, host, **fields):
+        peers = next(hosts for hosts in self.segments.values() if host in hosts)
+        check_in(self.services, host, **fields)
+        check_in(self.services, host, "hostmonitor", **fields, cluster={"quorate": True, "hosts": [
+            {"name": name, "state": "member", "own": name == host,
+             "devices": "none" if name in self.bmcs else "work"} for name in peers]})
+
+    def check_in(self, host, **fields):
+        """The host's monitors check in again, with a token of their own."""
+        self.services.rest.token = self.services.token(f"m-{uuid.uuid4().hex}", "monitor", host)
+        try:
+            self._check_in(host, **fields)
+        finally:
+            self.services.rest.token = self.token
+
+    def fail(self, host, with_its_bmc=False):
+        """The host loses its power, and a monitor reports it. Returns the notification's UUID."""
+        self.check_in(host, interval=1)  # so that the next one is soon overdue
+        if with_its_bmc:
+            self.bmcs[host].close()
+        self.nova.kill_host(host, ago_s=90)
+        return self.site.report(host)
+
+    def view(self, path):
+        """The answer of a route below /ops/v1."""
+        return self.services.rest.get(f"//ops/v1/{path}")
+
+    def host(self, name):
+        """A host's JSON."""
+        return self.view(f"hosts/{name}")["host"]

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An operator follows and steers recoveries and drains in the console."""
+import pytest
+
+from console.cloud import OPERATOR, Cloud
+from kit.product.recovery_site import HOST_BACK
+
+HOSTS = ["cmp1", "cmp2", "cmp3"]
+MARKED = {"HA_Enabled": "True"}
+
+
+@pytest.fixture(name="cloud")
+def three_hosts():
+    with Cloud({"rack1": HOSTS}, with_bmc=["cmp1"]) as cloud:
+        cloud.instances = [cloud.nova.boot("cmp1", name, metadata=dict(MARKED))
+                           for name in ("web", "db")]
+        cloud.start()
+        yield cloud
+
+
+def evacuations(cloud):
+    return [cloud.nova.evacuations(instance) for instance in cloud.instances]
+
+
+def events(cloud, kind):
+    return cloud.view(f"events?kind={kind}")["events"]
+
+
+def test_a_host_dies_with_its_bmc_and_only_an_operator_confirms_it_off(tab, cloud):
+    reader = cloud.services.token("bob", "reader")
+    tab.open(cloud.url, reader)
+    tab.wait_answers("Nothing", "Nothing", "Yes")
+    cloud.fail("cmp1", with_its_bmc=True)
+    tab.wait_text(".need", "is not known to be off", "masakari-manage host confirm-off cmp1")
+    tab.wait_answers("2 instances")
+    assert tab.texts(".tile")[0].startswith("cmp1\nfencing")
+    assert tab.texts("button") == ["Sign out"]
+    tab.press("cmp1", ".tiles")
+    tab.wait_text(".need", "masakari-manage host confirm-off cmp1")
+    assert tab.texts("[data-command]") == []
+    assert cloud.services.rest.call(
+        "POST", "//ops/v1/hosts/cmp1/confirm-off",
+        {"confirm": "cmp1", "failure_id": cloud.host("cmp1")["failure_id"]},
+        {"X-Auth-Token": reader})[0] == 403
+
+    tab.open(cloud.url, cloud.token)
+    tab.press("Confirm off")
+    assert "twice" in tab.wait_dialog("asking")
+    for wrong in ("", "cmp2"):
+        tab.fill(confirm=wrong)
+        tab.browser.type(tab.browser.ENTER)
+        tab.wait_dialog("asking")
+    assert evacuations(cloud) == [[], []]
+    tab.fill(confirm="cmp1", reason="both power supplies are dark")
+    assert "confirm-off cmp1 --reason 'both power supplies are dark'" in tab.wait_dialog("asking")
+    tab.calls()
+    tab.press("Confirm off", "dialog", times=2)
+    tab.wait_dialog("done")
+    assert tab.calls().count("hosts/cmp1/confirm-off") == 1
+    tab.press("Close")
+
+    timeline = tab.wait_text(".failure", "Host cmp1 failed", "2 of 2 instances back")
+    assert "web → cmp" in timeline and "db → cmp" in timeline
+    assert evacuations(cloud) == [["done"], ["done"]]
+    assert len(events(cloud, "confirmed_off")) == 1
+    tab.press("History")
+    tab.fill(search="power supplies")
+    tab.press("Search")
+    tab.wait(lambda: "search=" in tab.browser.run("return location.hash") and
+             0 < len(tab.texts("tbody tr")) < 4, "the result of the search")
+    tab.wait_text("tbody tr", OPERATOR, "both power supplies are dark")
+
+
+def test_a_confirmation_of_an_earlier_failure_is_refused(tab, cloud):
+    tab.open(cloud.url, cloud.token)
+    cloud.fail("cmp1", with_its_bmc=True)
+    tab.press("Confirm off")
+    tab.wait_dialog("asking")
+    tab.fill(confirm="cmp1")
+
+    first = cloud.host("cmp1")["failure_id"]
+    cloud.nova.start_host("cmp1")
+    cloud.site.post("COMPUTE_HOST", "cmp1", HOST_BACK)
+    tab.wait(lambda: cloud.host("cmp1")["state"] == "in_service", "cmp1 to be back")
+    cloud.fail("cmp1")
+    tab.wait(lambda: cloud.host("cmp1")["state"] == "fencing", "cmp1 to fail again")
+    assert cloud.host("cmp1")["failure_id"] != first
+    tab.calls()
+    tab.wait(lambda: "summary" in tab.calls(), "the page behind the dialog to be updated")
+    tab.wait(lambda: "summary" in tab.calls(), "that once more")
+
+    tab.press("Confirm off", "dialog")
+    assert "fail" in tab.wait_text("dialog[data-phase=refused] [role=alert]")
+    assert events(cloud, "confirmed_off") == [] and evacuations(cloud) == [[], []]
+
+
+def test_a_drain_shows_its_plan_and_then_its_progress(tab, cloud):
+    tab.open(cloud.url, cloud.token)
+    tab.show("host", name="cmp1")
+    tab.wait_text(".forecast", "2 of 2 instances would come back", "web", "db")
+    stuck = cloud.nova.boot("cmp1", "huge", ram=1 << 30)
+    tab.press("Drain")
+    tab.wait_text("dialog[data-phase=refused]", "huge")
+    cloud.nova.delete(stuck)
+    tab.browser.click(tab.find("dialog [data-field=stop_unmovable]"))
+    tab.wait_text("dialog[data-phase=asking]", "web", "db", "drain cmp1 --stop-unmovable")
+    assert cloud.view("work")["work"] == []
+    tab.fill(confirm="cmp1")
+    tab.press("Drain", "dialog")
+    tab.wait_dialog("done")
+    tab.press("Close")
+    tab.wait_text(".work", "Drain of host cmp1", f"by {OPERATOR}", "2 of 2 instances done")
+    assert len(tab.texts(".work .bar")) == 2
+    assert all(cloud.nova.servers[instance].host != "cmp1" for instance in cloud.instances)
+    tab.wait_text("main", "The host's state has changed")
+
+    tab.press("Return to service")
+    tab.press("Return to service", "dialog")
+    tab.wait_dialog("done")
+    assert cloud.host("cmp1")["state"] == "in_service"

@@ -1,0 +1,215 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Who gets into the console, and what another site can do with a user's browser."""
+import contextlib
+import http.server
+import json
+import threading
+
+import pytest
+
+from fakes.keystone import ModelKeystone, services_of
+from kit.product.ops import Ops
+from kit.services import Services
+
+SEGMENT = {"segment": {"name": "forged", "recovery_method": "auto", "service_type": "COMPUTE"}}
+PASSWORD = " sécret "
+
+
+def console_of(services):
+    return f"http://127.0.0.1:{services.port}/console/"
+
+
+class PickyKeystone(ModelKeystone):
+    """Issues a token only for one password and one application credential, and revokes it."""
+
+    def __init__(self):
+        super().__init__()
+        self.sign_ins, self.revoked = [], []
+        self.status = 401
+
+    def answer(self, method, path, headers, body):
+        if method == "DELETE":
+            self.revoked.append(headers["X-Subject-Token"])
+            return 204, {}, b""
+        if method != "POST" or b'"masakari"' in body:
+            return super().answer(method, path, headers, body)
+        auth = json.loads(body)["auth"]
+        self.sign_ins.append(auth)
+        identity = auth["identity"]
+        if PASSWORD not in (identity.get("password", {}).get("user", {}).get("password"),
+                            f" {identity.get('application_credential', {}).get('secret')} "):
+            return self.status, {}, b'{"error": {"message": "a detail of Keystone"}}'
+        self.knows("issued")
+        return 201, {"X-Subject-Token": "issued"}, json.dumps(self.token()).encode()
+
+
+@contextlib.contextmanager
+def keystone_site():
+    with PickyKeystone() as keystone, services_of(keystone) as services:
+        yield keystone, services, services.api()
+
+
+def test_tokens_of_masakari_manage(tab):
+    with Services() as services:
+        services.db_sync()
+        services.use_tokens("alice")
+        services.api()
+        tab.open(console_of(services))
+        for token, words in (("msk_wrong", "The token is not valid"), ("a ü", "not a token"),
+                             (services.token("m", "monitor", "h1"), "")):
+            tab.fill(token=token)
+            tab.press("Sign in")
+            tab.find("button", "Sign in")
+            tab.wait_text("[role=alert]", words)
+            assert tab.answers() == [] and tab.browser.run("return sessionStorage.length") == 0
+        tab.fill(token=f" {services.rest.token} ")
+        tab.press("Sign in")
+        tab.wait_text("header", "alice")
+
+        tab.browser.run("location.reload()")
+        tab.wait_text(".banner", "No masakari-engine is running")
+        assert tab.green() == []
+        assert tab.browser.run("return document.cookie + localStorage.length") == "0"
+
+        services.manage("token", "revoke", "alice")
+        tab.wait_text(".sign-in", "expired or was revoked")
+        assert tab.browser.run("return sessionStorage.length") == 0
+
+
+def test_keystone_with_a_password_an_application_credential_and_a_token(tab):
+    with keystone_site() as (keystone, services, api):
+        tab.open(console_of(services))
+        tab.fill(user="alice", password="wrong")
+        tab.press("Sign in")
+        assert "a detail" not in tab.wait_text("[role=alert]", "Keystone has refused")
+        tab.fill(password=PASSWORD)
+        tab.press("Sign in")
+        tab.press("Sign out")
+        tab.wait(lambda: keystone.revoked == ["issued"], "the token to be revoked")
+        domain = {"name": "Default"}
+        assert keystone.sign_ins[1] == {
+            "identity": {"methods": ["password"], "password": {
+                "user": {"name": "alice", "domain": domain, "password": PASSWORD}}},
+            "scope": {"project": {"name": "admin", "domain": domain}}}
+
+        tab.fill(method="A")
+        tab.fill(id="c1", secret=PASSWORD)
+        tab.press("Sign in")
+        tab.press("Sign out")
+        tab.wait(lambda: len(keystone.revoked) == 2, "the token to be revoked")
+        assert keystone.sign_ins[2]["identity"]["application_credential"]["id"] == "c1"
+
+        keystone.knows("member", roles=["member"])
+        keystone.knows("own-token")
+        tab.fill(method="T")
+        tab.fill(token="member")
+        tab.press("Sign in")
+        tab.wait_text("[role=alert]")
+        assert tab.answers() == []
+        tab.fill(token="own-token")
+        tab.press("Sign in")
+        tab.press("Sign out")  # the user may still need this token elsewhere
+        tab.find("button", "Sign in")
+        assert len(keystone.revoked) == 2
+        assert PASSWORD.strip() not in api.log.read_text()
+
+
+def test_attempts_to_sign_in_are_checked_and_limited():
+    with keystone_site() as (keystone, services, api):
+        keystone.knows(services.rest.token)
+
+        def attempt(**body):
+            return ops.call("POST", "sign-in", body)
+
+        ops = Ops(services.rest)
+        assert ops.get("sign-in") == {"strategy": "keystone"}
+        assert "token" in attempt(method="password", user="alice", password=PASSWORD)[2]
+        assert ops.call("POST", "sign-out", {})[0] == 200
+        keystone.sign_ins.clear()
+        guess = {"method": "password", "user": "alice", "password": "guess"}
+        for body in ({}, {**guess, "password": ""}, {**guess, "user": 1}, {**guess, "trust": "t"},
+                     {**guess, "password": "x" * 5000}, {**guess, "method": "totp"}):
+            assert attempt(**body)[0] == 400, body
+        assert keystone.sign_ins == []
+        keystone.status = 500
+        status, _, answer = attempt(**guess)
+        assert status == 503 and keystone.base not in json.dumps(answer)
+        assert keystone.sign_ins[0]["scope"] == {"system": {"all": True}}
+        keystone.status = 404
+        answers = [attempt(**guess) for _ in range(60)]
+        refused = [headers for status, headers, _ in answers if status == 429]
+        assert {status for status, _, _ in answers} == {401, 429} and refused[0]["Retry-After"]
+        assert len(keystone.sign_ins) == 61 - len(refused)
+        assert api.stop() == 0
+
+
+@contextlib.contextmanager
+def another_site():
+    """The URL of an empty page of another origin."""
+    class Empty(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(200)
+            self.send_header("Content-Type", "text/html")
+            self.end_headers()
+
+        def log_message(self, *_):
+            """Nothing."""
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Empty) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}/"
+        server.shutdown()
+
+
+@pytest.fixture(scope="module", name="open_api")
+def noauth2():
+    with Services() as services:
+        services.db_sync()
+        api = services.api()
+        yield services, api
+        assert api.stop() == 0
+
+
+def test_noauth2_needs_no_sign_in_and_another_site_cannot_act(tab, open_api):
+    services, api = open_api
+    tab.open(console_of(services))
+    tab.wait_text("header", "No sign-in", "Pause recovery")
+    assert tab.faults() == []
+    with another_site() as url:
+        tab.browser.go(url)
+        tab.browser.run("""
+            const [base, body] = arguments;
+            const frame = document.createElement("iframe");
+            const framed = new Promise(resolve => frame.onload = resolve);
+
+            frame.src = base + "console/";
+            document.body.append(frame);
+            return Promise.allSettled([framed, ...[["v1/segments", body],
+                                                   ["ops/v1/recovery/pause", "{}"]].flatMap(
+                ([path, text]) => [
+                    fetch(base + path, {method: "POST", mode: "no-cors", body: text}),
+                    fetch(base + path, {method: "POST", mode: "no-cors", body: new Blob([text])}),
+                    fetch(base + path, {method: "POST", body: text,
+                                        headers: {"Content-Type": "application/json"}})])]);
+            """, f"http://127.0.0.1:{services.port}/", json.dumps(SEGMENT))
+    api.wait_log('"POST /v1/segments', "status: 403", count=2)
+    api.wait_log('"POST /ops/v1/recovery/pause', "status: 415", count=2)
+    assert services.rest.get("/segments")["segments"] == []
+    assert services.rest.get("//ops/v1/pauses")["pauses"] == []
+    assert any("frame-ancestors" in line for line in tab.faults())
+
+
+def test_the_files_are_served_strictly(open_api):
+    rest = open_api[0].rest
+    status, headers, page = rest.call("GET", "//console/")
+    policy = headers["Content-Security-Policy"]
+    assert status == 200 and b"main.js" in page
+    assert "default-src 'none'" in policy and "unsafe" not in policy and "*" not in policy
+    assert rest.call("GET", "//console/", headers={"If-None-Match": headers["ETag"]})[0] == 304
+    assert rest.call("GET", "//console/main.js", headers={"If-None-Match": '"old"'})[0] == 200
+    assert rest.call("GET", "//console")[1]["Location"] == "./console/"
+    for method, path, status in (("GET", "../meson.build", 404), ("GET", "%ff", 404),
+                                 ("GET", "types.d.ts", 404), ("POST", "main.js", 405)):
+        assert rest.call(method, f"//console/{path}")[0] == status, path
+    assert rest.call("POST", "//ops/v1/sign-in",
+                     {"method": "password", "user": "a", "password": "b"})[0] == 409
