@@ -42,10 +42,11 @@ all: ## build everything into build/
 	@[ -f $(BUILD)/build.ninja ] || meson setup $(BUILD)
 	@ninja -C $(BUILD)
 
-demo: ## kill real virtual machines and a host, and watch how they come back (root, < 2 min)
+demo: ## kill real virtual machines and a host, and watch how they come back (root, < 2 min); KEEP=1 keeps the hosts and the console
 	@demo/check-machine.sh
 	@$(PACKAGES) build demo
-	@MSK_BUILD="$(abspath $(BUILD))" PYTHONPATH=tests PYTHONDONTWRITEBYTECODE=1 $(PYTHON) demo/demo.py
+	@MSK_BUILD="$(abspath $(BUILD))" PYTHONPATH=tests PYTHONDONTWRITEBYTECODE=1 $(PYTHON) demo/demo.py \
+	    $(if $(filter-out 0,$(KEEP)),--keep)
 
 quick: ## build, lint what changed, unit tests, simulator, contract tests (2 min once built)
 	@$(CHECKS) quick

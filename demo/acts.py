@@ -63,6 +63,12 @@ class Stage:
                             name="virsh-event")
         with screen.step("database, masakari-api, masakari-engine, masakari-instancemonitor"):
             services.db_sync()
+            services.use_tokens("demo")
+            token_file = services.dir / "monitor.token"
+            token_file.touch(0o600)
+            token_file.write_text(services.token("monitor", "monitor", self.host.name))
+            services.monitor_options["api"] = {
+                "endpoint": services.monitor_options["api"]["endpoint"], "token_file": token_file}
             services.api()
             self.engine = services.engine()
             services.monitor()

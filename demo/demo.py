@@ -4,8 +4,11 @@
 Acts 1 to 3 (acts.py) run on one throw-away host (tests/kit/host.py). The three hosts of acts 4 and
 5 (hosts.py, host_acts.py) start meanwhile. Exit status: 0 when every check of the verdict holds, 1
 otherwise. MSK_BUILD names the build directory (default: build), DEMO_ACCEL=kvm|qemu settles how
-the guests run (default: KVM where it runs Linux, else QEMU's own emulation).
+the guests run (default: KVM where it runs Linux, else QEMU's own emulation). With --keep the
+three hosts keep running afterwards (explore.py).
 """
+import argparse
+import contextlib
 import os
 import re
 import shutil
@@ -16,11 +19,12 @@ import threading
 import time
 
 import acts
+import explore
 import guest_image
 import host_acts
 from kit.host import BUILD, ROOT, Host, KitError, began, tail
 from kit.services import Services
-from hosts import Hosts
+from hosts import NAMES, Hosts
 from screen import Screen
 
 LOGS = BUILD / "demo" / "logs"
@@ -139,26 +143,38 @@ def write_page(site, since_s):
     shutil.copy(page, PAGE)
 
 
-def play(screen):
+def close(site):
+    """Keeps the logs of the three hosts, and stops them."""
+    for machine in site.machines():
+        keep_logs(machine.name, machine.dir)
+    site.close()
+
+
+def play(screen, is_kept):
     """The whole demo; returns whether every check held."""
     screen.title("Preparing")
     build(screen)
     image = prepare_image(screen)
     site = Hosts(CACHE)
-    try:
+    with contextlib.ExitStack() as stack:
+        stack.callback(close, site)
         starting = Background(lambda: site.start(*image))
         verdict, there = play_one_host(screen, image)
         screen.title("Three hosts, h1, h2 and h3, and a shared disk")
         with screen.step("Corosync, Pacemaker, libvirtd, masakari-hostmonitor; web runs on h1"):
             starting.result()
+        way = stack.enter_context(explore.open_console(screen, site))
+        if not is_kept:
+            screen.line("  It ends with the demo; 'make demo KEEP=1' keeps it for exploring.")
         started = time.monotonic()
         verdict += host_acts.play(screen, site)
         write_page(site, time.monotonic() - started)
+        if is_kept:
+            for host in NAMES:
+                if not site.cluster.is_on(host):
+                    host_acts.returned_host(screen, site, host)
+            explore.explore(screen, site, way)
         there += [process for machine in site.machines() for process in processes(machine)]
-    finally:
-        for machine in site.machines():
-            keep_logs(machine.name, machine.dir)
-        site.close()
     left = [pid for pid, when in there if began(pid) == when]
     verdict.append((not left and not site.cluster.dir.exists(),
                     "nothing is left running, and no file outside of the build directory"))
@@ -170,13 +186,16 @@ def play(screen):
 
 def main():
     """Runs the demo and prints the result."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--keep", action="store_true", help="keep the three hosts running")
+    args = parser.parse_args()
     screen = Screen()
     started = time.monotonic()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
     shutil.rmtree(LOGS, ignore_errors=True)
     PAGE.unlink(missing_ok=True)
     try:
-        passed = play(screen)
+        passed = play(screen, args.keep)
     except KeyboardInterrupt:
         screen.line("\ninterrupted; the temporary hosts and their processes were removed")
         return 130

@@ -93,7 +93,7 @@ def dead_host(screen, site):
 
 
 def returned_host(screen, site, host):
-    """Returns the dead host to service, because the next act needs three."""
+    """Returns a dead host to service."""
     logs = Logs(*site.machines())
     with screen.step(f"{host} has power again; {VM} is not started there a second time"):
         site.boot(host)

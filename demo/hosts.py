@@ -15,7 +15,7 @@ import guest_image
 from kit.host import wait_until
 from kit.kvm import guest
 from kit.kvm.placements import guest_known
-from kit.pacemaker.cluster import NETWORK
+from kit.pacemaker.cluster import NETWORK, USER
 from kit.pacemaker.fencing import write_devices
 from kit.pacemaker.host_monitoring import HostMonitoring
 from kit.services import Rest, Services, program
@@ -26,6 +26,7 @@ LIMIT_S = 300  # for any step; on a busy machine an emulated guest needs over a 
 CONTROL = f"{NETWORK}.1"
 DEFINITIONS = "/etc/libvirt/qemu"
 CONSOLES = "/var/log/libvirt"
+TOKEN_FILE = "/run/masakarimonitors.token"
 DISK = """<disk type='file' device='disk'><driver name='qemu' type='raw'/>
 <source file='{path}'/><target dev='vda' bus='virtio'/></disk>"""
 
@@ -36,6 +37,8 @@ class Hosts(HostMonitoring):
     def __init__(self, cache):
         super().__init__(NAMES, fencing=False, binds=[cache],
                          options={"monitoring_interval": 1, "disable_ipmi_check": "true"})
+        self.api_options = {"endpoint": self.api_options["endpoint"], "token_file": TOKEN_FILE}
+        self.tokens = {}
         self.services = None
         self.segment = None
         self.twice = False
@@ -82,12 +85,22 @@ class Hosts(HostMonitoring):
             "devices_file": write_devices(cluster.dir / "fencing.conf", {
                 name: {"agent": "fence_dummy", "plug": name} for name in NAMES})}
         self.services.db_sync()
+        self.services.use_tokens("demo")
+        self.tokens = {name: self.services.token(name, "monitor", name) for name in NAMES}
         self.services.api()
         self.segment = self.services.rest.segment_with_host(NAMES[0], "kvm")[0]
         for name in NAMES[1:]:
             self.services.rest.post(f"/segments/{self.segment}/hosts", {"host": {
                 "name": name, "type": "KVM", "control_attributes": "none"}})
         self.services.engine()
+
+    def start_monitor(self, name, wait=True):
+        """Gives the host the token of its monitors first."""
+        host = self.cluster[name]
+        host.path(TOKEN_FILE).touch(0o600)
+        host.path(TOKEN_FILE).write_text(self.tokens[name], encoding="ascii")
+        host.run(["chown", USER, TOKEN_FILE])
+        super().start_monitor(name, wait)
 
     def _start_libvirtd(self, name):
         host = self.cluster[name]

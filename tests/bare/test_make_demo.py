@@ -30,6 +30,7 @@ def test_the_demo_passes(release):
             assert output.count(f"\n  {moment} ") == 3, moment
         assert "\033" not in done.stdout
         assert max(map(len, output.splitlines()[:-2])) <= 80
+        assert re.search(r"The console: http://127.0.0.1:\d+/console/\n  Its token: +msk_", output)
         check_status(output)
         check_consoles(output)
         check_page(machine.source / "build/demo/report.html")

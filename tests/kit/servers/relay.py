@@ -8,6 +8,7 @@
         way.hits                                 # how often it came to that
     way.rewrite(b"what a client sends", change)  # sends change(it) instead, once; counts as a hit
     with Relay(server.port, kit_host):           # the same port, from within a throw-away host
+    with Relay(0, connect=make_socket):          # to a server that is reached in another way
 
 `moment` is called with a function that sends on what has come and returns the server's answer,
 empty when there is none.
@@ -25,8 +26,9 @@ COMMIT = b"\x07\x00\x00\x00\x03COMMIT"  # of a client of MariaDB
 class Relay:
     """One way to one server."""
 
-    def __init__(self, port, host=None):
+    def __init__(self, port, host=None, connect=None):
         self._target = ("127.0.0.1", port)
+        self._connect = connect or (lambda: socket.create_connection(self._target))
         if host is None:
             self._listener = socket.create_server(("127.0.0.1", 0))
         else:
@@ -88,7 +90,7 @@ class Relay:
             if self._closed:
                 return
             try:
-                server = socket.create_connection(self._target)
+                server = self._connect()
             except OSError:
                 return
             with server:
