@@ -20,8 +20,7 @@ MskCompute *msk_compute_new(MskConfig *config, GError **error);
  * msk_compute_new_hosts_only:
  *
  * For programs that only look up hosts: find_host works as with msk_compute_new() and needs no
- * connection with the libvirt driver; no other function may be called. It does not pull libvirt
- * into the program.
+ * connection with the libvirt driver; no other function may be called.
  * @ret_lacks: (out) (transfer full) (nullable) set if options for Nova are missing. find_host
  * then answers INTERNAL with it.
  * @error: as of msk_compute_new().

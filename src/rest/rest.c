@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define MAX_MOUNTS 4
-/* Database connections. The views use four at most, so commands always find one. */
+/* Database connections. The views use five at most, so commands always find one. */
 #define IDLE_CONNECTIONS 2u
 #define MORE_CONNECTIONS 6u
 
@@ -122,9 +122,11 @@ admit(MskApiCall *call, const MskRestRoute *route)
 static MskConfig *
 ref_config(MskRest *self)
 {
-    g_autoptr(GMutexLocker) locker = g_mutex_locker_new(&self->lock);
+    g_mutex_lock(&self->lock);
+    MskConfig *config = msk_config_ref(self->config);
 
-    return msk_config_ref(self->config);
+    g_mutex_unlock(&self->lock);
+    return config;
 }
 
 static void

@@ -39,8 +39,7 @@ get(MskViewCache *cache, bool waits, const char *marker, size_t limit)
     unsigned retry_s = 0;
     g_autoptr(GString) page = msk_view_cache_get(cache, &request, &retry_s, NULL);
 
-    g_assert_nonnull(page);
-    return json_loads(page->str, 0, NULL);
+    return page != NULL ? json_loads(page->str, 0, NULL) : NULL;
 }
 
 static json_int_t

@@ -30,9 +30,11 @@ typedef struct {
     int64_t max_life_us;
 } LaneLimits;
 
-enum { STORED, LIVE, N_LANES };
+/* The summary has a lane to itself, so that a long search does not look like a lost contact. */
+enum { SUMMARY, STORED, LIVE, N_LANES };
 
 static const LaneLimits limits[N_LANES] = {
+    [SUMMARY] = {.n_running = 1, .max_pending = 40, .max_life_us = SECONDS(4)},
     [STORED] = {.n_running = 2, .max_pending = 40, .max_life_us = SECONDS(4)},
     [LIVE] = {.n_running = 2, .max_pending = 4, .max_life_us = SECONDS(60)},
 };
@@ -98,7 +100,8 @@ msk_view_cache_free(MskViewCache *self)
     bool is_idle = true;
 
     g_mutex_lock(&self->lock);
-    while (is_idle && self->n_pending[STORED] + self->n_pending[LIVE] > 0) {
+    while (is_idle &&
+           self->n_pending[SUMMARY] + self->n_pending[STORED] + self->n_pending[LIVE] > 0) {
         is_idle = msk_task_wait(&self->changed, &self->lock, until_us);
     }
     g_mutex_unlock(&self->lock);
@@ -167,7 +170,9 @@ compute(void *data)
 static Result *
 start(MskViewCache *self, const MskViewRequest *request, unsigned *ret_retry_s)
 {
-    unsigned lane = request->query->is_live ? LIVE : STORED;
+    unsigned lane = request->query->is_live             ? LIVE
+                    : request->view == msk_view_summary ? SUMMARY
+                                                        : STORED;
     int64_t wait_us =
         lane == LIVE ? self->live_paid_at_us - msk_now_us() - REST_FACTOR * LIVE_CREDIT_US : 0;
 
@@ -256,11 +261,9 @@ wait_for(MskViewCache *self, const Result *result)
     return result->fresh_until_us != 0;
 }
 
-GString *
-msk_view_cache_get(MskViewCache *self, const MskViewRequest *request, unsigned *ret_retry_s,
-                   GError **error)
+static GString *
+get_locked(MskViewCache *self, const MskViewRequest *request, unsigned *ret_retry_s, GError **error)
 {
-    g_autoptr(GMutexLocker) locker = g_mutex_locker_new(&self->lock);
     GString *page = NULL;
 
     forget_old(self);
@@ -287,5 +290,16 @@ msk_view_cache_get(MskViewCache *self, const MskViewRequest *request, unsigned *
         }
     }
     result->n_users--;
+    return page;
+}
+
+GString *
+msk_view_cache_get(MskViewCache *self, const MskViewRequest *request, unsigned *ret_retry_s,
+                   GError **error)
+{
+    g_mutex_lock(&self->lock);
+    GString *page = get_locked(self, request, ret_retry_s, error);
+
+    g_mutex_unlock(&self->lock);
     return page;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operate/history/history.h"
 
+#include "base/error.h"
 #include "operate/history/history_private.h"
 #include "store/records/event_rows.h"
 #include "store/records/findings.h"
@@ -114,18 +115,43 @@ finish_entries(GPtrArray *entries, int64_t since_us, int64_t until_us)
 }
 
 static bool
+read_first_events(MskHistory *self, MskStore *store, int64_t since_us, GError **error)
+{
+    int64_t limit = self->max_events != 0 ? self->max_events + 1 : G_MAXINT32;
+    g_autoptr(GPtrArray) events = NULL;
+    int64_t last_id = 0;
+
+    if (msk_store_events_since(store, since_us, limit, &last_id, &events, error) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    if (events->len == limit) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "more than %" G_GINT64_FORMAT
+                    " events were stored since the start of that period; "
+                    "choose a later start, or run 'masakari-status report' on a control host",
+                    limit - 1);
+        return false;
+    }
+    g_ptr_array_extend_and_steal(self->events, g_steal_pointer(&events));
+    self->last_event_id = last_id;
+    return true;
+}
+
+static bool
 read_events(MskHistory *self, MskStore *store, int64_t since_us, GError **error)
 {
     unsigned n_old = 0;
     int64_t before = -1;
 
-    while (before != self->last_event_id || before < 0) {
+    if (self->last_event_id < 0) {
+        return read_first_events(self, store, since_us, error);
+    }
+    while (before != self->last_event_id) {
         GPtrArray *more = NULL;
 
         before = self->last_event_id;
-        if ((before < 0
-                 ? msk_store_events_since(store, since_us, &self->last_event_id, &more, error)
-                 : msk_store_events_after(store, &self->last_event_id, since_us, &more, error)) !=
+        if (msk_store_events_after(store, &self->last_event_id, since_us, &more, error) !=
             MSK_STORE_DONE) {
             return false;
         }

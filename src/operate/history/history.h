@@ -118,6 +118,8 @@ typedef struct {
      * Returns: (transfer full) (nullable) (element-type MskInstance) */
     GPtrArray *(*list_instances)(void *data, const char *host);
     void *list_data;
+    int64_t
+        max_events; /* set by the caller: with more, the first read is %MSK_ERROR_INVALID; or 0 */
     bool counts_outages; /* set by the caller: without a list, a host's open outages are down */
 
     GPtrArray *events;

@@ -46,8 +46,8 @@ msk_action_json(const char *command, const char *host)
     return describe(action);
 }
 
-static bool
-is_kind(const MskFinding *finding, MskFindingKind kind)
+bool
+msk_finding_is(const MskFinding *finding, MskFindingKind kind)
 {
     return g_str_equal(finding->name, msk_finding_type(kind)->name);
 }
@@ -59,12 +59,12 @@ msk_finding_actions_json(const MskFinding *finding)
     json_t *all = json_array();
     const char *host = finding->host;
 
-    if (host != NULL && is_kind(finding, MSK_FOUND_HOST_SILENT)) {
+    if (host != NULL && msk_finding_is(finding, MSK_FOUND_HOST_SILENT)) {
         msk_json_push(all, describe((Action){"host confirm-off", .host = host}));
-    } else if (host != NULL && (is_kind(finding, MSK_FOUND_HOST_DOWN) ||
-                                is_kind(finding, MSK_FOUND_MAY_RUN_TWICE))) {
+    } else if (host != NULL && (msk_finding_is(finding, MSK_FOUND_HOST_DOWN) ||
+                                msk_finding_is(finding, MSK_FOUND_MAY_RUN_TWICE))) {
         msk_json_push(all, describe((Action){"host return", .host = host}));
-    } else if (is_kind(finding, MSK_FOUND_RECOVERY_PAUSED)) {
+    } else if (msk_finding_is(finding, MSK_FOUND_RECOVERY_PAUSED)) {
         msk_json_push(all, describe((Action){"recovery resume", .segment = finding->segment}));
     }
     return all;

@@ -10,7 +10,7 @@
  * Pure. All results are (transfer full).
  */
 
-#include "store/records/findings.h"
+#include "checks/results.h"
 
 #include <jansson.h>
 
@@ -18,6 +18,8 @@
  * it.
  *  @host: that the advice is for. Returns: null for NULL. */
 json_t *msk_action_json(const char *command, const char *host);
+
+bool msk_finding_is(const MskFinding *finding, MskFindingKind kind);
 
 /** msk_finding_actions_json: Returns: an array. */
 json_t *msk_finding_actions_json(const MskFinding *finding);

@@ -139,20 +139,33 @@ add_hosts_to_return(Search *self)
     }
 }
 
-/* These findings say what the failure of their host says, and close only at the next check. */
+/* These findings say what the failure of their host says. */
 static bool
 repeats_host(const Search *self, const MskFinding *finding)
 {
-    static const MskFindingKind kinds[] = {MSK_FOUND_HOST_SILENT,   MSK_FOUND_HOST_DOWN,
-                                           MSK_FOUND_MAY_RUN_TWICE, MSK_FOUND_RECOVERY_HELD,
-                                           MSK_FOUND_STORAGE_LOST,  MSK_FOUND_STORAGE_FAILED};
+    return finding->host != NULL && g_hash_table_contains(self->needs.hosts, finding->host) &&
+           (msk_finding_is(finding, MSK_FOUND_HOST_SILENT) ||
+            msk_finding_is(finding, MSK_FOUND_HOST_DOWN) ||
+            msk_finding_is(finding, MSK_FOUND_MAY_RUN_TWICE) ||
+            msk_finding_is(finding, MSK_FOUND_RECOVERY_HELD) ||
+            msk_finding_is(finding, MSK_FOUND_STORAGE_LOST) ||
+            msk_finding_is(finding, MSK_FOUND_STORAGE_FAILED));
+}
 
-    for (size_t i = 0; finding->host != NULL && i < G_N_ELEMENTS(kinds); i++) {
-        if (g_str_equal(finding->name, msk_finding_type(kinds[i])->name)) {
-            return g_hash_table_contains(self->needs.hosts, finding->host);
-        }
+/* A finding closes only at a later check, but a remedy that was followed must not be offered again.
+ */
+static bool
+is_outdated(const Search *self, const MskFinding *finding)
+{
+    const MskHostRecord *record =
+        finding->host != NULL ? g_hash_table_lookup(self->records, finding->host) : NULL;
+
+    if (msk_finding_is(finding, MSK_FOUND_RECOVERY_PAUSED)) {
+        return self->view->overview.pauses->len == 0;
     }
-    return false;
+    return record != NULL && record->state == MSK_HOST_IN_SERVICE && msk_host_is_alive(record) &&
+           (msk_finding_is(finding, MSK_FOUND_HOST_DOWN) ||
+            msk_finding_is(finding, MSK_FOUND_RECOVERY_HELD));
 }
 
 static void
@@ -162,7 +175,7 @@ add_findings(Search *self, const GPtrArray *findings, MskFindingLevel level)
         const MskFinding *finding = g_ptr_array_index(findings, i);
 
         if (finding->level != level || finding->acknowledged_by != NULL ||
-            repeats_host(self, finding)) {
+            repeats_host(self, finding) || is_outdated(self, finding)) {
             continue;
         }
         const char *place = finding->host != NULL ? finding->host : finding->segment;

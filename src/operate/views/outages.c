@@ -9,7 +9,9 @@
 #include "operate/views/history_filter.h"
 #include "store/tables/notification_rows.h"
 
-#define DAY_US (INT64_C(86400) * G_USEC_PER_SEC)
+/* Each takes about a kilobyte, and masakari-api must not run out of memory. */
+#define MAX_EVENTS 200000
+#define DAY_US     (INT64_C(86400) * G_USEC_PER_SEC)
 
 bool
 msk_report_check_query(const MskViewQuery *query, GError **error)
@@ -166,6 +168,7 @@ msk_report_read(const MskViewQuery *query, MskReport *ret, GError **error)
     }
     ret->history->list_instances = list_instances;
     ret->history->list_data = filter.names;
+    ret->history->max_events = query->is_command_line ? 0 : MAX_EVENTS;
     ret->history->counts_outages = !query->is_live;
     if (query->notification == NULL
             ? !read_period(query, ret, error)

@@ -121,6 +121,7 @@ typedef struct {
     int64_t after_id;              /* without it */
     int64_t since_us;              /* with after_id */
     const MskEventFilter *filter;  /* (nullable) in place of both */
+    int64_t limit;                 /* of msk_store_events_since() */
     int64_t last_id;
     GPtrArray *events;
 } List;
@@ -257,9 +258,9 @@ since_work(MskDb *db, void *data, GError **error)
                       error) < 0) {
         return MSK_STORE_FAILED;
     }
-    g_autoptr(MskDbStatement) row =
-        msk_db_query(db, SELECT "WHERE happened_at >= ? AND id + 0 <= ? ORDER BY id + 0",
-                     MSK_DB_ARGS(MSK_DB_I(list->since_us), MSK_DB_I(last_id)), error);
+    g_autoptr(MskDbStatement) row = msk_db_query(
+        db, SELECT "WHERE happened_at >= ? AND id + 0 <= ? ORDER BY id + 0 LIMIT ?",
+        MSK_DB_ARGS(MSK_DB_I(list->since_us), MSK_DB_I(last_id), MSK_DB_I(list->limit)), error);
     MskStoreResult result = add_rows(list, row, error);
 
     list->last_id = last_id;
@@ -267,10 +268,11 @@ since_work(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_events_since(MskStore *self, int64_t since_us, int64_t *ret_id, GPtrArray **ret,
-                       GError **error)
+msk_store_events_since(MskStore *self, int64_t since_us, int64_t limit, int64_t *ret_id,
+                       GPtrArray **ret, GError **error)
 {
     List list = {.since_us = since_us,
+                 .limit = limit,
                  .events = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free)};
     MskStoreResult result = msk_store_look(self, since_work, &list, error);
 

@@ -40,11 +40,12 @@ typedef struct {
 MskStoreResult msk_store_events_find(MskStore *self, const MskEventFilter *filter, GPtrArray **ret,
                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_store_events_since: reads no older row. @ret_id: (out) to go on with
+/** msk_store_events_since: reads no older row, and at most @limit. @ret_id: (out) to go on with
  * msk_store_events_after().
  *  @ret: (element-type MskEvent) the oldest first. Returns: DONE. */
-MskStoreResult msk_store_events_since(MskStore *self, int64_t since_us, int64_t *ret_id,
-                                      GPtrArray **ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+MskStoreResult msk_store_events_since(MskStore *self, int64_t since_us, int64_t limit,
+                                      int64_t *ret_id, GPtrArray **ret,
+                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_events_count: those of one kind and host, from @since_us on. Returns: DONE. */
 MskStoreResult msk_store_events_count(MskStore *self, const char *host_uuid, MskEventKind kind,

@@ -167,7 +167,7 @@ list_the_newest_events(MskStore *store, unsigned n_old)
     g_autoptr(GPtrArray) of_page = NULL;
     int64_t last_id = 0;
 
-    ASSERT_DONE(msk_store_events_since(store, n_old - 9, &last_id, &of_period, error));
+    ASSERT_DONE(msk_store_events_since(store, n_old - 9, 100, &last_id, &of_period, error));
     g_assert_cmpint(of_period->len, ==, last_id - n_old + 10); /* other cases add some */
     ASSERT_DONE(msk_store_events_find(store, &(MskEventFilter){.limit = 10}, &of_page, error));
     g_assert_cmpuint(of_page->len, ==, 10);

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a console polls comes from the database, and what queries Nova is limited."""
 import concurrent.futures
+import contextlib
 import json
+import sqlite3
+import time
 
 from fakes.nova import ModelNova
 from kit.host import wait_until
@@ -22,6 +25,10 @@ def protection(summary):
 
 def counts(summary):
     return [host["instances"] for host in summary["segments"][0]["hosts"]]
+
+
+def is_resume_offered(summary):
+    return any(need["finding"] == "recovery_paused" for need in summary["needs"])
 
 
 def test_the_stored_forecast_follows_the_site():
@@ -45,7 +52,9 @@ def test_the_stored_forecast_follows_the_site():
         receipt = site.report("cmp1")
         down = ops.until("summary", lambda one: one["down"]["hosts_not_counted"])["down"]
         assert down["estimated"] == 2
+        ops.until("summary", is_resume_offered)
         assert ops.call("POST", "recovery/resume", {})[0] == 200
+        assert not is_resume_offered(ops.get("summary"))
         site.finish(receipt)
         summary = ops.until("summary", lambda one: protection(one)[1] == 3)
         assert counts(summary)[0] is None and sum(counts(summary)[1:]) == 3
@@ -120,3 +129,19 @@ def test_the_api_queries_plain_kvm_hosts():
             ("test", "no_host")]
         api.wait_log("connected to test:///default")
         api.stop()
+
+
+def test_a_period_with_too_many_events_is_refused():
+    with Services() as services:
+        services.db_sync()
+        with contextlib.closing(sqlite3.connect(services.dir / "masakari.sqlite")) as db, db:
+            db.execute("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n"
+                       " LIMIT 200001)"
+                       " INSERT INTO masakari_c_events (happened_at, kind, notification_uuid,"
+                       " host_uuid, instance_uuid, details) SELECT ? + i, 'started', '', '', '',"
+                       " '{}' FROM n", [int(time.time() - 10 * 86400) * 10**6])
+        services.api()
+        ops = Ops(services.rest)
+        status, _, answer = ops.call("GET", "outages?since=30d")
+        assert status == 400 and "choose a later start" in answer["error"]["message"]
+        assert ops.get("outages", since="7d")["failures"] == []
