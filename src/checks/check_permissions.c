@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /*
- * Tries the calls to Nova that the engine needs (openstack/nova_compute.c) with the engine's
+ * Tries the calls to Nova that the engine needs (openstack/nova_api.h) with the engine's
  * account, and names those that Nova's policy refuses.
  *
  * A check must never change a cloud. A call that changes something is sent only in a form that

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 openstack = static_library('openstack', 'access_rules.c', 'keystone_auth.c', 'keystone_session.c',
-  'keystone_token.c', 'nova_compute.c', 'nova_json.c', 'nova_link.c', 'token_validator.c',
+  'keystone_token.c', 'nova_aggregates.c', 'nova_compute.c', 'nova_groups.c', 'nova_json.c',
+  'nova_link.c', 'nova_migrations.c', 'nova_placement.c', 'nova_requests.c',
+  'nova_server_changes.c', 'nova_servers.c', 'nova_services.c', 'token_validator.c',
   include_directories: inc, dependencies: [compute_dep, net_dep])
 openstack_dep = declare_dependency(link_with: openstack, dependencies: [compute_dep, net_dep])
 

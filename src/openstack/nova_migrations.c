@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* Queries of evacuations and live migrations. */
+
+#include "base/datetime.h"
+#include "openstack/nova_api.h"
+#include "openstack/nova_json.h"
+#include "openstack/nova_requests.h"
+
+/* Dates have whole seconds, and Nova's own machines need not agree to the second either. */
+#define CLOCK_MARGIN_US INT64_C(5000000)
+/* Where no answer has a date, as behind uwsgi; with clocks that differ by more no token is good. */
+#define UNKNOWN_CLOCK_MARGIN_US INT64_C(300000000)
+/* A list that has not come by then may be waiting for a cell that hangs. */
+#define CHECK_CELL_AFTER_US INT64_C(1000000)
+
+/* Returns: (transfer full) "2026-01-02T03:04:05Z", in a URL as it is. */
+static char *
+url_time(int64_t time_us)
+{
+    g_autofree char *text = msk_datetime_format_rest(time_us - time_us % G_USEC_PER_SEC);
+
+    return g_strdup_printf("%.19sZ", text);
+}
+
+static int
+newest_first(const void *a, const void *b)
+{
+    const MskMigration *left = *(const MskMigration *const *) a;
+    const MskMigration *right = *(const MskMigration *const *) b;
+
+    return (right->id > left->id) - (right->id < left->id);
+}
+
+/* Whether the cell of @host answers, or there is no such host. */
+static bool
+check_cell_of(MskCompute *compute, MskComputeCall *call, const char *host, GError **error)
+{
+    GError *reason = NULL;
+    g_autoptr(MskComputeService) service =
+        msk_nova_api_get_service(compute, call, host, MSK_NOVA_COMPUTE, &reason);
+
+    return service != NULL || msk_nova_api_is_not_found(reason, error);
+}
+
+/* The evacuations of a host. An empty list needs a check of its cell, which a cell that hangs
+ * delays as much as the list, so the check does not wait for a slow list. */
+typedef struct {
+    MskCompute *compute;
+    MskComputeCall *call;
+    const char *host;
+    MskNovaRequest request;
+    GPtrArray *migrations;
+    bool cell_answered;
+    GError *error; /* (nullable) */
+    MskComputeCall check_call;
+    GError *check_error; /* (nullable) */
+} MigrationQuery;
+
+static void
+query_migrations(void *data)
+{
+    MigrationQuery *self = data;
+
+    (void) msk_nova_api_list_pages(self->compute, self->call, self->request,
+                                   msk_nova_parse_migrations, self->migrations,
+                                   &self->cell_answered, &self->error);
+}
+
+static void
+query_cell(void *data)
+{
+    MigrationQuery *self = data;
+
+    (void) check_cell_of(self->compute, &self->check_call, self->host, &self->check_error);
+}
+
+static bool
+read_migrations(MigrationQuery *self, GError **error)
+{
+    bool is_checked = msk_task_beside(query_migrations, query_cell, self, CHECK_CELL_AFTER_US);
+
+    if (self->error == NULL && !self->cell_answered) {
+        if (!is_checked) {
+            query_cell(self);
+        }
+        *self->call = self->check_call;
+        self->error = g_steal_pointer(&self->check_error);
+    }
+    g_clear_error(&self->check_error);
+    if (self->error != NULL) {
+        g_propagate_error(error, self->error);
+    }
+    return self->error == NULL;
+}
+
+GPtrArray *
+msk_nova_api_list_migrations(MskCompute *compute, MskComputeCall *call, const char *source_host,
+                             GError **error)
+{
+    g_autoptr(GPtrArray) migrations =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_migration_free);
+    g_autofree char *what = g_strdup_printf("list the evacuations of host '%s'", source_host);
+    g_autofree char *host_text = g_uri_escape_string(source_host, NULL, false);
+    g_autofree char *path =
+        g_strdup_printf("/os-migrations?migration_type=evacuation&source_compute=%s", host_text);
+    unsigned minor = 0;
+
+    if (!msk_nova_link_minor(msk_nova_link_of(compute), call, &minor, error)) {
+        return NULL;
+    }
+    minor = minor >= MSK_NOVA_MIGRATIONS ? MSK_NOVA_MIGRATIONS : MSK_NOVA_FLOOR;
+    MigrationQuery query = {.compute = compute,
+                            .call = call,
+                            .host = source_host,
+                            .request = {.what = what, .path = path, .minor = minor},
+                            .migrations = migrations,
+                            .check_call = *call};
+
+    if (!read_migrations(&query, error)) {
+        return NULL;
+    }
+    for (unsigned i = migrations->len; i > 0; i--) {
+        const MskMigration *migration = g_ptr_array_index(migrations, i - 1);
+
+        if (g_strcmp0(migration->source_host, source_host) != 0) {
+            g_ptr_array_remove_index(migrations, i - 1);
+        }
+    }
+    g_ptr_array_sort(migrations, newest_first);
+    return g_steal_pointer(&migrations);
+}
+
+/* Before microversion 2.59 Nova cannot leave out those that have not changed. */
+GPtrArray *
+msk_nova_api_list_changed_evacuations(MskCompute *compute, MskComputeCall *call, int64_t since_us,
+                                      GError **error)
+{
+    g_autoptr(GPtrArray) migrations =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_migration_free);
+    int64_t ahead_us = 0;
+    int64_t margin_us = msk_nova_link_clock(msk_nova_link_of(compute), &ahead_us)
+                            ? CLOCK_MARGIN_US
+                            : UNKNOWN_CLOCK_MARGIN_US;
+    g_autofree char *since = url_time(MAX(since_us + ahead_us - margin_us, 0));
+    g_autofree char *what = g_strdup_printf("list the evacuations that changed since %s", since);
+    unsigned minor = 0;
+
+    if (!msk_nova_link_minor(msk_nova_link_of(compute), call, &minor, error)) {
+        return NULL;
+    }
+    bool by_time = minor >= MSK_NOVA_MIGRATIONS;
+    g_autofree char *path = g_strdup_printf("/os-migrations?migration_type=evacuation%s%s",
+                                            by_time ? "&changes-since=" : "", by_time ? since : "");
+
+    if (!msk_nova_api_list_pages(
+            compute, call,
+            (MskNovaRequest){.what = what,
+                             .path = path,
+                             .minor = by_time ? MSK_NOVA_MIGRATIONS : MSK_NOVA_FLOOR},
+            msk_nova_parse_migrations, migrations, NULL, error)) {
+        return NULL;
+    }
+    g_ptr_array_sort(migrations, newest_first);
+    return g_steal_pointer(&migrations);
+}
+
+bool
+msk_nova_api_find_live_migration(MskCompute *compute, MskComputeCall *call, const char *uuid,
+                                 char **ret_target, GError **error)
+{
+    g_autofree char *what = g_strdup_printf("look for a migration of server %s", uuid);
+    g_autofree char *path = msk_nova_api_server_path(uuid, "/migrations");
+    g_auto(MskHttpAnswer) answer = {0};
+
+    return msk_nova_api_get(compute, call, what, path, 0, &answer, error) &&
+           msk_nova_parse_live_migration(answer.body, answer.body_length, ret_target, error);
+}
+
+GPtrArray *
+msk_nova_api_list_live_migrations(MskCompute *compute, MskComputeCall *call, const char *uuid,
+                                  GError **error)
+{
+    g_autoptr(GPtrArray) migrations =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_migration_free);
+    g_autofree char *what = g_strdup_printf("list the live migrations of server %s", uuid);
+    g_autofree char *uuid_text = g_uri_escape_string(uuid, NULL, false);
+    g_autofree char *path =
+        g_strdup_printf("/os-migrations?migration_type=live-migration&instance_uuid=%s", uuid_text);
+
+    if (!msk_nova_api_list_pages(compute, call, (MskNovaRequest){.what = what, .path = path},
+                                 msk_nova_parse_migrations, migrations, NULL, error)) {
+        return NULL;
+    }
+    g_ptr_array_sort(migrations, newest_first);
+    return g_steal_pointer(&migrations);
+}

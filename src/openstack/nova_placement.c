@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* The hypervisors, and their room according to Placement. */
+
+#include "openstack/nova_api.h"
+#include "openstack/nova_json.h"
+#include "openstack/nova_requests.h"
+
+GPtrArray *
+msk_nova_api_list_hypervisors(MskCompute *compute, MskComputeCall *call, int64_t timeout_us,
+                              GError **error)
+{
+    const MskNovaRequest request = {
+        .what = "list the hypervisors", .path = "/os-hypervisors/detail", .timeout_us = timeout_us};
+    g_autoptr(GPtrArray) all = g_ptr_array_new_with_free_func((GDestroyNotify) msk_hypervisor_free);
+
+    return msk_nova_api_list_pages(compute, call, request, msk_nova_parse_hypervisor_ids, all, NULL,
+                                   error)
+               ? g_steal_pointer(&all)
+               : NULL;
+}
+
+static bool
+ask_placement(MskCompute *compute, const MskHypervisor *hypervisor, const char *subject,
+              int64_t timeout_us, MskHttpAnswer *ret, GError **error)
+{
+    g_autofree char *id = g_uri_escape_string(hypervisor->id, NULL, false);
+    g_autofree char *path = g_strdup_printf("/resource_providers/%s/%s", id, subject);
+
+    return msk_nova_link_ask_placement(msk_nova_link_of(compute), path, timeout_us, ret, error);
+}
+
+bool
+msk_nova_api_read_room(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call,
+                       MskHypervisor *hypervisor, int64_t timeout_us, GError **error)
+{
+    g_auto(MskHttpAnswer) total = {0};
+    g_auto(MskHttpAnswer) taken = {0};
+
+    hypervisor->is_read =
+        ask_placement(compute, hypervisor, "inventories", timeout_us, &total, error) &&
+        ask_placement(compute, hypervisor, "allocations", timeout_us, &taken, error) &&
+        msk_nova_parse_inventories(total.body, total.body_length, hypervisor, error) &&
+        msk_nova_parse_allocations(taken.body, taken.body_length, hypervisor, error);
+    return hypervisor->is_read;
+}
+
+GPtrArray *
+msk_nova_api_list_allocated(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call,
+                            const char *uuid, GError **error)
+{
+    g_autofree char *id = g_uri_escape_string(uuid, NULL, false);
+    g_autofree char *path = g_strconcat("/allocations/", id, NULL);
+    g_auto(MskHttpAnswer) answer = {0};
+
+    return msk_nova_link_ask_placement(msk_nova_link_of(compute), path, 0, &answer, error)
+               ? msk_nova_parse_providers(answer.body, answer.body_length, error)
+               : NULL;
+}
