@@ -10,8 +10,9 @@
  *   move_request.c   one request to Nova, and what follows from its answer
  */
 
+#include "engine/move/evacuation.h"
 #include "engine/nova/evacuation_step.h"
-#include "engine/nova/nova_move.h"
+#include "engine/nova/nova_record.h"
 #include "engine/settings/time_limits.h"
 
 /* Whether the migrations that were read last still apply. */

@@ -9,6 +9,7 @@
 #include "engine/nova/nova_state.h"
 #include "engine/nova/nova_survey.h"
 #include "engine/nova/nova_work.h"
+#include "engine/nova/survey_instances.h"
 #include "engine/settings/time_limits.h"
 #include "store/tables/host_rows.h"
 

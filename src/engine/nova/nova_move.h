@@ -8,26 +8,6 @@
 
 #include "engine/move/evacuation.h"
 
-/* What Nova has last said about a server. It is MskInstance.record. */
-typedef struct {
-    MskServer *server;     /* (nullable) */
-    int64_t read_us;       /* when Nova was asked for it, on msk_now_us() */
-    bool is_evacuating;    /* one of its migrations had not ended when they were read last, */
-    int64_t last_ended_id; /* and this one was the newest that had; 0: none */
-    bool has_completed;    /* one of them, see msk_reopen_evacuations() */
-} MskNovaRecord;
-
-/** msk_nova_record_may_be_leaving: whether an evacuation may not have ended for the server. */
-bool msk_nova_record_may_be_leaving(const MskNovaRecord *self);
-
-/** msk_nova_record_has_failed_before: whether it is in ERROR, and an evacuation of it has ended. */
-bool msk_nova_record_has_failed_before(const MskNovaRecord *self);
-
-/** msk_nova_record_new: @migrations: (element-type MskMigration) of its host, read before it. */
-MskNovaRecord *msk_nova_record_new(const MskServer *server, const GPtrArray *migrations,
-                                   int64_t read_us);
-void msk_nova_record_free(MskNovaRecord *self);
-
 /* See MskHostBackend. */
 MskOutcome msk_nova_move(MskEvacuation *evacuation, MskMove *move);
 bool msk_nova_unlock(MskRecovery *recovery, MskMoveRow *row);

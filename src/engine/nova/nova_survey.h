@@ -7,8 +7,6 @@
 #include "engine/plan/survey.h"
 
 /* See MskHostBackend. */
-GPtrArray *msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call,
-                              const char *host, GError **error);
 bool msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **error);
 
 /** msk_nova_remember_hypervisors: Nova takes many seconds to list those of a large cloud, and a

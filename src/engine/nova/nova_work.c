@@ -4,8 +4,8 @@
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/nova/compute_service.h"
-#include "engine/nova/nova_move.h"
-#include "engine/nova/nova_survey.h"
+#include "engine/nova/nova_record.h"
+#include "engine/nova/survey_instances.h"
 
 /* Each poll takes nova-api about a tenth of a second. */
 #define SHORTEST_POLL_US INT64_C(250000)

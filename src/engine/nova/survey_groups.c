@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-
-/* The availability zones and server groups that limit where an instance may go. */
+#include "engine/nova/survey_groups.h"
 
 #include "base/error.h"
 #include "compute/nova_client.h"
-#include "engine/nova/survey_private.h"
+#include "engine/nova/survey_instances.h"
+#include "engine/nova/survey_queries.h"
 
 static bool
 has_zone(const GPtrArray *aggregates, const char *zone)

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-
-/* Nova's servers as the planner's instances, with what keeps each from being evacuated. */
+#include "engine/nova/survey_instances.h"
 
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/nova/evacuation_step.h"
-#include "engine/nova/nova_move.h"
+#include "engine/nova/nova_record.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/refusals.h"
-#include "engine/nova/survey_private.h"
+#include "engine/nova/survey_queries.h"
 #include "engine/plan/instance_rules.h"
 #include "engine/settings/time_limits.h"
 

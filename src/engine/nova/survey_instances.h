@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* survey_instances: Nova's servers as the planner's instances, with what keeps each from being
+ * evacuated. The functions fill a survey in; one without an error adds a gap when it fails. */
+
+#include "engine/plan/survey.h"
+
+/* See MskHostBackend. */
+GPtrArray *msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call,
+                              const char *host, GError **error);
+
+typedef struct {
+    MskInstance *instance;
+    MskTarget *host;
+} MskListedInstance;
+
+/** msk_nova_index_instances: Returns: (transfer full) uuid to MskListedInstance. */
+GHashTable *msk_nova_index_instances(const MskSurvey *survey);
+
+bool msk_nova_list_all_instances(const MskRecoveryContext *context, MskSurvey *survey,
+                                 GError **error);
+bool msk_nova_list_failed_instances(const MskRecoveryContext *context, MskSurvey *survey,
+                                    GError **error);
+void msk_nova_read_shares(MskCompute *compute, MskSurvey *survey);
