@@ -80,11 +80,17 @@ msk_migration_is_completed(const MskMigration *self)
     return g_strcmp0(self->status, "completed") == 0;
 }
 
+/* Nova's ID of a request: "req-" and a UUID. It is empty if it is not known. */
+typedef struct {
+    char text[64];
+} MskRequestId;
+
 /* An instance action, requested by the owner, an operator, or the cloud itself. */
 typedef struct {
-    char *name;       /* such as "stop" */
+    char *name; /* such as "stop" */
+    MskRequestId id;
     bool by_user;     /* false: the cloud started it by itself */
-    bool ours;        /* requested with this program's credentials */
+    bool ours;        /* requested with this program's account, which an operator may use too */
     bool failed;      /* Nova accepted it, and could not carry it out */
     int64_t start_us; /* when it was asked for, by the cloud's clock */
     int64_t done_us;  /* when a host worked on it last; 0: not known */

@@ -54,6 +54,7 @@ typedef struct {
     /* Set by the call. */
     unsigned status;        /* of the last HTTP answer; 0 without one */
     unsigned retry_after_s; /* the peer's Retry-After; 0 without one */
+    MskRequestId answer_id; /* Nova logs an accepted request under this ID, not under request_id */
     /* The call failed, but the request may have been executed, or may still be: list the migrations
      * before repeating an evacuation. False: it was refused and had no effect. */
     bool effect_unknown;

@@ -392,8 +392,10 @@ msk_nova_parse_actions(const char *body, size_t length, const char *own_user, GE
     {
         MskServerAction *action = g_new0(MskServerAction, 1);
         const char *user = text_of(entry, "user_id");
+        const char *id = text_of(entry, "request_id");
 
         action->name = g_strdup(text_of(entry, "action"));
+        (void) g_strlcpy(action->id.text, id != NULL ? id : "", sizeof action->id.text);
         action->by_user = user != NULL;
         action->ours = g_strcmp0(user, own_user) == 0;
         action->failed = text_of(entry, "message") != NULL;

@@ -352,6 +352,9 @@ exchange(MskNovaLink *self, MskComputeCall *call, const MskNovaRequest *request,
     call->status = answer.status;
     call->retry_after_s = answer.retry_after_s;
     if (answer.status >= 200 && answer.status <= 299) {
+        g_autofree char *id = msk_http_answer_header(&answer, "X-OpenStack-Request-ID");
+
+        (void) g_strlcpy(call->answer_id.text, id != NULL ? id : "", sizeof call->answer_id.text);
         *ret = answer;
         answer = (MskHttpAnswer){0};
         return true;

@@ -104,6 +104,8 @@ record(SimServer *server, const char *name, bool user, bool ours)
 
     *action = (MskServerAction){
         .name = g_strdup(name), .by_user = user, .ours = ours, .start_us = nova_now_us()};
+    (void) g_snprintf(action->id.text, sizeof action->id.text, "req-%s-%u", server->uuid,
+                      server->actions->len);
     g_ptr_array_insert(server->actions, 0, action);
 }
 
@@ -1094,7 +1096,13 @@ request(MskComputeCall *call, Request *request, GError **error)
     if (sim_is_late(fault)) {
         sim_start(&nova, carry_out_later, g_memdup2(request, sizeof *request));
     } else if (!sim_is_lost(fault)) {
+        unsigned n_actions = request->server != NULL ? request->server->actions->len : 0;
+
         done = carry_out(request, &reason);
+        if (fault == SIM_FAULT_NONE && request->server != NULL &&
+            request->server->actions->len > n_actions) {
+            call->answer_id = last_action(request->server)->id;
+        }
         sim_log("%s: %s", what, done ? "done" : reason->message);
     }
     sim_sleep(cloud.call_us - cloud.call_us / 2);
