@@ -3,6 +3,7 @@
 
 #include "simulated_monitor.h"
 #include "simulated_programs.h"
+#include "simulation.h"
 
 GRand *dice;
 SimSite site = {.has_control_host = true};
@@ -39,6 +40,18 @@ SimHost *
 any_host(void)
 {
     return chance(0.7) ? any_server()->host : other_host();
+}
+
+/* One of @host, or one that went down with it, if there is any. */
+static SimServer *
+server_of(const SimHost *host)
+{
+    SimServer *server = any_server();
+
+    for (unsigned i = 0; i < 8 && server->host != host && server->lost_with != host; i++) {
+        server = any_server();
+    }
+    return server;
 }
 
 int64_t
@@ -97,9 +110,21 @@ use_python_api(G_GNUC_UNUSED SimHost *host)
     cloud.has_python_api = true;
 }
 
+/* No two clocks are more than 5 s apart. That of a host is relative to the site's. */
+static void
+skew_clocks_slightly(G_GNUC_UNUSED SimHost *host)
+{
+    database.clock_us = seconds(5) - 5 * SECOND / 2;
+    nova.clock_us = seconds(5) - 5 * SECOND / 2;
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        cloud.hosts[i].clock_us = seconds(5) - 5 * SECOND / 2;
+    }
+}
+
 static void
 skew_clocks(G_GNUC_UNUSED SimHost *host)
 {
+    site.has_clock_skew = true;
     sim_machine()->clock_us = seconds(30) - 15 * SECOND;
     database.clock_us = seconds(30) - 15 * SECOND;
     nova.clock_us = seconds(60) - 30 * SECOND;
@@ -125,7 +150,11 @@ heal_hosts(G_GNUC_UNUSED SimHost *host)
 static void
 fail_launches(G_GNUC_UNUSED SimHost *host)
 {
-    any_server()->n_failed_launches = 1;
+    SimServer *server = any_server();
+
+    if (sim_add_event(1.0, server)) {
+        server->n_failed_launches = 1;
+    }
 }
 
 static void
@@ -161,40 +190,44 @@ typedef struct {
     void (*func)(SimHost *host); /* (nullable) */
     unsigned weight;             /* of an event: how often it happens */
     SimTrait traits;
-    unsigned percent; /* of the others: in how many histories they apply */
-    bool *flag;       /* (nullable) that they set */
+    unsigned percent;                     /* of the others: in how many histories they apply */
+    bool *flag;                           /* (nullable) that they set */
+    void (*of_server)(SimServer *server); /* (nullable) in place of func */
+    unsigned n_more;                      /* events that it consists of, beside the first */
+    bool is_third;                        /* the second grade does not cover it */
 } Kind;
 
 static const Kind kinds[] = {
     {"fence-devices", BOTH, add_fence_devices, .percent = 60},
     {"cluster-fences", BOTH, .percent = 50, .flag = &site.cluster_fences},
-    {"late-reports", BOTH, .percent = 40, .flag = &site.has_late_reports},
+    {"late-reports", BOTH, .percent = 40, .flag = &site.has_late_reports, .is_third = true},
     {"duplicate-reports", BOTH, .percent = 30, .flag = &site.has_duplicate_reports},
     {"unconfirmed-reports", BOTH, .percent = 15, .flag = &site.has_unconfirmed_reports},
     {"storm-needs-release", BOTH, .percent = 40, .flag = &site.storm_needs_release},
     {"manual-return", BOTH, .percent = 25, .flag = &site.needs_host_return},
-    {"call-faults", BOTH, .percent = 30, .flag = &site.has_call_faults},
+    {"call-faults", BOTH, .percent = 30, .flag = &site.has_call_faults, .is_third = true},
     {"engine-on-host", BOTH, run_engine_on, .percent = 20},
     {"python-api", BOTH, use_python_api, .percent = 15},
     {"fence-on-storage-loss", BOTH, fence_on_storage_loss, .percent = 70},
-    {"clock-skew", BOTH, skew_clocks, .percent = 60},
-    {"clock-step", BOTH, .percent = 25, .flag = &site.has_clock_steps},
+    {"slight-clock-skew", BOTH, skew_clocks_slightly, .percent = 70},
+    {"clock-skew", BOTH, skew_clocks, .percent = 35, .is_third = true},
+    {"clock-step", BOTH, .percent = 25, .flag = &site.has_clock_steps, .is_third = true},
     {"slow-evacuations", NOVA, slow_down_moves, .percent = 30},
     {"self-healing", BOTH, heal_hosts, .percent = 20},
     {"failed-launch", NOVA, fail_launches, .percent = 20},
     {"hooks", BOTH, add_hooks, .percent = 15},
-    {"check-ins", BOTH, use_check_ins, .percent = 60},
+    {"check-ins", BOTH, use_check_ins, .percent = 100},
     {"fence-silent-hosts", BOTH, fence_silent_hosts, .percent = 60},
     {"no-cluster", BOTH, leave_out_cluster, .percent = 35},
-    {"mixed-up-devices", BOTH, mix_up_devices, .percent = 25},
+    {"mixed-up-devices", BOTH, mix_up_devices, .percent = 25, .is_third = true},
 
     {"host-dies", BOTH, host_dies, .weight = 10, .traits = SIM_HOST_FAULT},
-    {"host-dies-again", BOTH, host_dies_again, .weight = 3, .traits = SIM_HOST_FAULT},
+    {"host-dies-again", BOTH, host_dies_again, .weight = 3, .traits = SIM_HOST_FAULT, .n_more = 1},
     {"host-reboots", BOTH, host_reboots, .weight = 3, .traits = SIM_HOST_FAULT},
     {"host-shuts-down", BOTH, host_shuts_down, .weight = 2, .traits = SIM_HOST_FAULT},
     {"power-cut", BOTH, site_loses_power, .weight = 1},
     {"false-alarm", BOTH, false_alarm, .weight = 4, .traits = SIM_HOST_FAULT},
-    {"storm", BOTH, storm, .weight = 2, .traits = SIM_HOST_FAULT},
+    {"storm", BOTH, storm, .weight = 2, .traits = SIM_HOST_FAULT, .is_third = true},
     {"compute-dies", NOVA, compute_dies, .weight = 2, .traits = SIM_REACTION},
     {"libvirtd-restarts", BOTH, libvirtd_restarts, .weight = 2, .traits = SIM_REACTION},
     {"fence-device-breaks", BOTH, fence_device_breaks, .weight = 3},
@@ -203,21 +236,23 @@ static const Kind kinds[] = {
     {"blind-host-monitors", BOTH, host_monitors_go_blind, .weight = 3},
     {"host-freezes", BOTH, host_freezes, .weight = 4, .traits = SIM_HOST_FAULT},
     {"api", BOTH, api_fails, .weight = 2, .traits = SIM_REACTION},
-    {"crash", BOTH, server_crashes, .weight = 4},
-    {"hang", BOTH, server_hangs, .weight = 2},
-    {"crash-in-operation", NOVA, server_crashes_around_operation, .weight = 5},
+    {"crash", BOTH, .of_server = server_crashes, .weight = 4},
+    {"hang", BOTH, .of_server = server_hangs, .weight = 2},
+    {"crash-in-operation", NOVA, .of_server = server_crashes_around_operation, .weight = 5,
+     .n_more = 1},
     {"wrong-host", BOTH, wrong_host_reports, .weight = 1},
-    {"storage", BOTH, storage_fails, .weight = 4},
-    {"storage-flaps", BOTH, storage_flaps, .weight = 2},
+    {"storage", BOTH, .of_server = storage_fails, .weight = 4},
+    {"storage-flaps", BOTH, .of_server = storage_flaps, .weight = 2, .n_more = 1},
     {"storage-loss", BOTH, lose_storage, .weight = 4},
-    {"guest-powers-off", NOVA, guest_powers_off, .weight = 1},
-    {"stop", BOTH, owner_stops, .weight = 2, .traits = SIM_REACTION},
-    {"start", BOTH, owner_starts, .weight = 3, .traits = SIM_REACTION},
-    {"delete", BOTH, owner_deletes, .weight = 1, .traits = SIM_REACTION},
-    {"save", KVM, owner_saves, .weight = 1, .traits = SIM_REACTION},
-    {"operation", NOVA, owner_operates, .weight = 4},
-    {"migrate", BOTH, operator_migrates, .weight = 4},
-    {"evacuate-by-hand", BOTH, operator_evacuates, .weight = 2, .traits = SIM_REACTION},
+    {"guest-powers-off", NOVA, .of_server = guest_powers_off, .weight = 1},
+    {"stop", BOTH, .of_server = owner_stops, .weight = 2, .traits = SIM_REACTION},
+    {"start", BOTH, .of_server = owner_starts, .weight = 3, .traits = SIM_REACTION},
+    {"delete", BOTH, .of_server = owner_deletes, .weight = 1, .traits = SIM_REACTION},
+    {"save", KVM, .of_server = owner_saves, .weight = 1, .traits = SIM_REACTION},
+    {"operation", NOVA, .of_server = owner_operates, .weight = 4},
+    {"migrate", BOTH, .of_server = operator_migrates, .weight = 4},
+    {"evacuate-by-hand", BOTH, .of_server = operator_evacuates, .weight = 2,
+     .traits = SIM_REACTION},
 
     {"confirm-off", BOTH, operator_confirms_off, .weight = 2, .traits = SIM_REACTION},
     {"release", BOTH, operator_releases, .weight = 1, .traits = SIM_REACTION},
@@ -241,15 +276,19 @@ static const Kind kinds[] = {
     {"nova-api", NOVA, nova_fails, .weight = 1, .traits = SIM_REACTION},
     {"cell", NOVA, cell_fails, .weight = 1},
     {"database", BOTH, database_fails, .weight = 1, .traits = SIM_REACTION},
-    {"no-room", BOTH, hosts_are_full, .weight = 2},
-    {"clock-step", BOTH, clock_steps, .weight = 6, .traits = SIM_REACTION},
+    {"call-fails", BOTH, call_fails, .weight = 4},
+    {"no-room", BOTH, hosts_are_full, .weight = 2, .is_third = true},
+    {"clock-step", BOTH, clock_steps, .weight = 6, .traits = SIM_REACTION, .is_third = true},
 
     {"give-up", BOTH, operator_gives_up, .weight = 2, .traits = SIM_REACTION},
-    {"fence", BOTH, operator_fences, .weight = 2},
+    {"fence", BOTH, operator_fences, .weight = 2, .n_more = 1},
     {"power-on", BOTH, operator_powers_on, .weight = 2, .traits = SIM_REACTION},
-    {"instance-stop", KVM, operator_stops_instance, .weight = 3, .traits = SIM_REACTION},
-    {"instance-start", KVM, operator_starts_instance, .weight = 2, .traits = SIM_REACTION},
-    {"instance-move", KVM, operator_moves_instance, .weight = 2, .traits = SIM_REACTION},
+    {"instance-stop", KVM, .of_server = operator_stops_instance, .weight = 3,
+     .traits = SIM_REACTION},
+    {"instance-start", KVM, .of_server = operator_starts_instance, .weight = 2,
+     .traits = SIM_REACTION},
+    {"instance-move", KVM, .of_server = operator_moves_instance, .weight = 2,
+     .traits = SIM_REACTION},
 };
 
 static bool is_selected[G_N_ELEMENTS(kinds)];
@@ -257,7 +296,8 @@ static bool is_selected[G_N_ELEMENTS(kinds)];
 static bool
 applies(size_t i)
 {
-    return is_selected[i] && (kinds[i].backends & (cloud.is_libvirt ? KVM : NOVA)) != 0;
+    return is_selected[i] && (kinds[i].backends & (cloud.is_libvirt ? KVM : NOVA)) != 0 &&
+           !(kinds[i].is_third && site.keeps_second_grade);
 }
 
 bool
@@ -298,12 +338,13 @@ void
 sim_set_up_site(void)
 {
     for (size_t i = 0; i < G_N_ELEMENTS(kinds); i++) {
-        /* A kind that is left out draws no number, so that older seeds stay the same histories. */
-        if (kinds[i].percent == 0 || !is_selected[i] || !chance(kinds[i].percent / 100.0) ||
-            !applies(i)) {
+        if (kinds[i].percent == 0 || !applies(i) || !chance(kinds[i].percent / 100.0)) {
             continue;
         }
         sim_log("this site has %s", kinds[i].name);
+        if (kinds[i].is_third) {
+            sim_leave_second_grade(NULL, kinds[i].name);
+        }
         if (kinds[i].flag != NULL) {
             *kinds[i].flag = true;
         } else {
@@ -315,11 +356,53 @@ sim_set_up_site(void)
 /* ---- events ------------------------------------------------------------------------------ */
 
 typedef struct {
-    const char *name; /* (nullable) */
+    const Kind *kind; /* (nullable) NULL for a part of another event */
     void (*func)(SimHost *host);
     SimHost *host;
     int64_t delay_us;
 } Event;
+
+static bool
+fits_grade(unsigned n_new)
+{
+    return !site.keeps_second_grade || n_new <= sim_count_events_left();
+}
+
+bool
+sim_may_add_event(void)
+{
+    return fits_grade(1);
+}
+
+bool
+sim_add_event(double probability, const SimServer *server)
+{
+    bool happens = sim_may_add_event() && chance(probability);
+
+    if (happens) {
+        sim_count_event(server);
+    }
+    return happens;
+}
+
+static void
+happen(const Kind *kind, SimHost *host)
+{
+    SimServer *server = kind->of_server != NULL ? server_of(host) : NULL;
+
+    sim_log("EVENT %s, %s", kind->name, server != NULL ? server->uuid : host->name);
+    for (unsigned i = 0; i <= kind->n_more; i++) {
+        sim_count_event(server);
+    }
+    if (kind->is_third) {
+        sim_leave_second_grade(NULL, kind->name);
+    }
+    if (server != NULL) {
+        kind->of_server(server);
+    } else {
+        kind->func(host);
+    }
+}
 
 static void
 run_event(void *data)
@@ -327,10 +410,11 @@ run_event(void *data)
     g_autofree Event *event = data;
 
     sim_sleep(event->delay_us);
-    if (event->name != NULL) {
-        sim_log("EVENT %s, %s", event->name, event->host->name);
+    if (event->kind == NULL) {
+        event->func(event->host);
+    } else if (fits_grade(1 + event->kind->n_more)) {
+        happen(event->kind, event->host);
     }
-    event->func(event->host);
     n_events--;
 }
 
@@ -341,10 +425,17 @@ start(Event event)
     sim_start_on_site(run_event, g_memdup2(&event, sizeof event));
 }
 
+/* Two events that meet no instance show little, so a short history has more that do. */
 static int
 weight_of(size_t i, SimTrait trait)
 {
-    return applies(i) && (kinds[i].traits & trait) == trait ? (int) kinds[i].weight : 0;
+    const Kind *kind = &kinds[i];
+    bool meets_instances = kind->of_server != NULL || (kind->traits & SIM_HOST_FAULT) != 0;
+
+    if (!applies(i) || (kind->traits & trait) != trait || !fits_grade(1 + kind->n_more)) {
+        return 0;
+    }
+    return (int) kind->weight * (site.keeps_second_grade && meets_instances ? 3 : 1);
 }
 
 void
@@ -360,8 +451,7 @@ sim_start_event(SimTrait trait, SimHost *host, int64_t delay_us)
     for (size_t i = 0; left >= 0; i++) {
         left -= weight_of(i, trait);
         if (left < 0) {
-            start(
-                (Event){kinds[i].name, kinds[i].func, host != NULL ? host : any_host(), delay_us});
+            start((Event){&kinds[i], NULL, host != NULL ? host : any_host(), delay_us});
         }
     }
 }

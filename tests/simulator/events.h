@@ -26,7 +26,8 @@ SimHost *other_host(void);
 
 /* How the site of this history differs from a plain one. */
 typedef struct {
-    bool cluster_fences; /* so a STOPPED comes with proof if the host is off */
+    bool keeps_second_grade; /* nothing is drawn that the second grade does not cover */
+    bool cluster_fences;     /* so a STOPPED comes with proof if the host is off */
     bool has_no_cluster;
     bool is_cluster_unseen; /* by its host monitors, at present */
     bool has_late_reports;
@@ -35,6 +36,7 @@ typedef struct {
     bool storm_needs_release;
     bool needs_host_return; /* auto_return is off */
     bool has_call_faults;
+    bool has_clock_skew;
     bool has_clock_steps;
     unsigned n_wrong_clocks;    /* steps of the control host that NTP has not corrected yet */
     const SimHost *engine_host; /* (nullable) */
@@ -58,6 +60,11 @@ bool sim_select_kinds(const char *names);
 void sim_print_kinds(void);
 /** sim_set_up_site: applies, each by its chance, the kinds that last for the whole history. */
 void sim_set_up_site(void);
+/** sim_may_add_event: false once the history has all the events that its grade allows. */
+bool sim_may_add_event(void);
+/** sim_add_event: an event brings another one about, with that @probability. Counts that one.
+ *  @server: as for sim_count_event(). Returns: whether it is to happen. */
+bool sim_add_event(double probability, const SimServer *server);
 /** sim_start_event: a random one with that trait, after @delay_us. @host: (nullable) */
 void sim_start_event(SimTrait trait, SimHost *host, int64_t delay_us);
 /** sim_start_fault: a task that counts as an event. */
@@ -102,25 +109,23 @@ void api_fails(SimHost *host);
 
 /* ---- events_instances.c ---------------------------------------------------------------------- */
 
-/** server_of: one of @host, or one that went down with it, if there is any. */
-SimServer *server_of(const SimHost *host);
 /** stop_guest: on a plain KVM host, in good order, unless no engine could tell who did it. */
 void stop_guest(SimServer *server);
 
-void server_crashes(SimHost *host);
-void server_hangs(SimHost *host);
-void server_crashes_around_operation(SimHost *host);
+void server_crashes(SimServer *server);
+void server_hangs(SimServer *server);
+void server_crashes_around_operation(SimServer *server);
 void wrong_host_reports(SimHost *host);
-void storage_fails(SimHost *host);
-void storage_flaps(SimHost *host);
-void guest_powers_off(SimHost *host);
-void owner_stops(SimHost *host);
-void owner_saves(SimHost *host);
-void owner_starts(SimHost *host);
-void owner_deletes(SimHost *host);
-void owner_operates(SimHost *host);
-void operator_migrates(SimHost *host);
-void operator_evacuates(SimHost *host);
+void storage_fails(SimServer *server);
+void storage_flaps(SimServer *server);
+void guest_powers_off(SimServer *server);
+void owner_stops(SimServer *server);
+void owner_saves(SimServer *server);
+void owner_starts(SimServer *server);
+void owner_deletes(SimServer *server);
+void owner_operates(SimServer *server);
+void operator_migrates(SimServer *server);
+void operator_evacuates(SimServer *server);
 
 /* ---- events_operator.c ----------------------------------------------------------------------- */
 
@@ -150,9 +155,9 @@ void operator_removes_host(SimHost *host);
 
 /* ---- events_work.c --------------------------------------------------------------------------- */
 
-void operator_stops_instance(SimHost *host);
-void operator_starts_instance(SimHost *host);
-void operator_moves_instance(SimHost *host);
+void operator_stops_instance(SimServer *server);
+void operator_starts_instance(SimServer *server);
+void operator_moves_instance(SimServer *server);
 
 /* ---- events_services.c ----------------------------------------------------------------------- */
 
@@ -162,3 +167,4 @@ void cell_fails(SimHost *host);
 void database_fails(SimHost *host);
 void hosts_are_full(SimHost *host);
 void clock_steps(SimHost *host);
+void call_fails(SimHost *host);

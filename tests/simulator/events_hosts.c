@@ -179,7 +179,7 @@ follow_boot(SimHost *host)
     if (host == site.engine_host) {
         sim_start_fault(start_engine_later, host);
     }
-    for (unsigned i = 0; !cloud.has_monitors && i < cloud.n_servers; i++) {
+    for (unsigned i = 0; !sim_has_c_monitors() && i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
         if ((!cloud.is_libvirt && is_down_on(server, host)) ||
@@ -251,7 +251,7 @@ react_to_evacuation(SimHost *host)
 static void
 react(SimHost *host)
 {
-    while (chance(0.35)) {
+    while (sim_may_add_event() && chance(0.35)) {
         sim_start_event(SIM_REACTION, host, seconds(chance(0.6) ? 15 : 90));
     }
     if (chance(0.5)) {
@@ -276,7 +276,7 @@ host_dies_again(SimHost *host)
     bool is_target = !cloud.is_libvirt && chance(0.3);
 
     host_dies(host);
-    if (!is_target && chance(0.5)) {
+    if (!is_target && !site.keeps_second_grade && chance(0.5)) {
         sim_start_fault(hosts_are_full, host); /* so that it keeps its servers */
     }
     if (!is_target) {
@@ -310,7 +310,7 @@ host_reboots(SimHost *host)
 void
 host_shuts_down(SimHost *host)
 {
-    if (cloud.has_monitors && !host->off && !OF(host)->is_shutting_down) {
+    if (sim_has_c_monitors() && !host->off && !OF(host)->is_shutting_down) {
         OF(host)->is_shutting_down = true;
         OF(host)->silence_us = 60 * SECOND;
         sim_host_shut_down(host);

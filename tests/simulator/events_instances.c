@@ -9,17 +9,6 @@
 #include "simulation.h"
 #include "store/records/instance_records.h"
 
-SimServer *
-server_of(const SimHost *host)
-{
-    SimServer *server = any_server();
-
-    for (unsigned i = 0; i < 8 && server->host != host && server->lost_with != host; i++) {
-        server = any_server();
-    }
-    return server;
-}
-
 /* Returns: whether it awaits a restart, and with @has_stopped whether an engine has requested its
  * stop. */
 static bool
@@ -132,7 +121,7 @@ report_soon(SimServer *server, const SimHost *host, SimIncident incident)
 static void
 crash(SimServer *server)
 {
-    if (server->copies != 0 && (cloud.has_monitors || !cloud.is_libvirt)) {
+    if (server->copies != 0) {
         const SimHost *host = server->host;
 
         (cloud.is_libvirt ? sim_guest_crash : sim_crash)(server);
@@ -141,16 +130,14 @@ crash(SimServer *server)
 }
 
 void
-server_crashes(SimHost *host)
+server_crashes(SimServer *server)
 {
-    crash(server_of(host));
+    crash(server);
 }
 
 void
-server_hangs(SimHost *host)
+server_hangs(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     /* Its hang could not be told from a wait for its disks. */
     bool waits_for_disks = server->paused_by_storage ||
                            (server->storage_failed_on == server->host && !server->had_io_errors) ||
@@ -183,11 +170,9 @@ restore_storage(void *data)
 }
 
 void
-storage_fails(SimHost *host)
+storage_fails(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
-    if (!cloud.has_monitors || server->wish != SIM_WISH_ON || !sim_is_right(server) ||
+    if (!sim_has_c_monitors() || server->wish != SIM_WISH_ON || !sim_is_right(server) ||
         server->vm_state != MSK_VM_ACTIVE || server->migrating_to != NULL ||
         server->storage_failed_on != NULL || sim_monitor_has_backlog(server->host)) {
         return;
@@ -199,7 +184,7 @@ storage_fails(SimHost *host)
     bool pauses = chance(0.5);
 
     sim_storage_fail(server, pauses);
-    if (chance(0.3)) {
+    if (sim_add_event(0.3, server)) {
         sim_sleep(seconds(20));
         crash(server);
         sim_start_event(SIM_REACTION, server->host, seconds(20));
@@ -216,20 +201,18 @@ storage_fails(SimHost *host)
 
 /* The second outage comes while the recovery from the first may still wait. */
 void
-storage_flaps(SimHost *host)
+storage_flaps(SimServer *server)
 {
-    storage_fails(host);
+    storage_fails(server);
     sim_sleep(seconds(4));
-    sim_start_event(chance(0.5) ? SIM_REACTION : SIM_ANY_EVENT, host, 0);
+    sim_start_event(chance(0.5) ? SIM_REACTION : SIM_ANY_EVENT, server->host, 0);
     sim_sleep(seconds(4));
-    storage_fails(host);
+    storage_fails(server);
 }
 
 void
-guest_powers_off(SimHost *host)
+guest_powers_off(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     if (!sim_monitor_has_backlog(server->host) &&
         !sim_exempt_if(server->lost_with != NULL && server->copies != 0,
                        SIM_EXEMPT_AMBIGUOUS_STOP)) {
@@ -277,24 +260,20 @@ stop_guest(SimServer *server)
         if (has_left_all_segments_unseen(server)) {
             sim_forget_wish(server, SIM_EXEMPT_STOP_ON_REMOVED_TARGET);
         }
-        if (cloud.has_monitors) {
-            (void) sim_report_shutdown(server); /* the inventory sees it too */
-        }
+        (void) sim_report_shutdown(server); /* the inventory sees it too */
     }
 }
 
 void
-owner_stops(SimHost *host)
+owner_stops(SimServer *server)
 {
-    (cloud.is_libvirt ? stop_guest : sim_stop)(server_of(host));
+    (cloud.is_libvirt ? stop_guest : sim_stop)(server);
 }
 
 /* No monitor reports that. */
 void
-owner_saves(SimHost *host)
+owner_saves(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     if (may_be_stopped(server) && sim_is_right(server) && server->storage_failed_on == NULL) {
         server->unseen_us = sim_now_us();
         sim_guest_save(server);
@@ -323,10 +302,8 @@ start_guest_on(SimServer *server, SimHost *host)
 }
 
 void
-owner_starts(SimHost *host)
+owner_starts(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     if (!cloud.is_libvirt) {
         sim_start_server(server);
     } else if (server->vm_state == MSK_VM_STOPPED) {
@@ -336,10 +313,8 @@ owner_starts(SimHost *host)
 
 /* Without Nova it is stopped first, as a running domain that vanishes looks migrated. */
 void
-owner_deletes(SimHost *host)
+owner_deletes(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     if (!cloud.is_libvirt) {
         sim_delete(server);
         return;
@@ -388,19 +363,18 @@ operate(SimServer *server)
 }
 
 void
-owner_operates(SimHost *host)
+owner_operates(SimServer *server)
 {
-    operate(server_of(host));
+    operate(server);
 }
 
 /* A crash just before, during or just after an operation on the server: too rare by chance. */
 void
-server_crashes_around_operation(SimHost *host)
+server_crashes_around_operation(SimServer *server)
 {
-    SimServer *server = server_of(host);
     bool is_first = chance(0.3);
 
-    if (chance(0.3)) {
+    if (sim_add_event(0.3, NULL)) {
         sim_start_fault(libvirtd_restarts, server->host);
     }
     if (is_first) {
@@ -412,7 +386,7 @@ server_crashes_around_operation(SimHost *host)
         sim_sleep(seconds(3));
         crash(server);
     }
-    if (chance(0.2)) {
+    if (sim_add_event(0.2, server)) {
         sim_sleep(seconds(90));
         if (!sim_monitor_has_backlog(server->host)) {
             sim_shut_down(server);
@@ -422,10 +396,8 @@ server_crashes_around_operation(SimHost *host)
 
 /* Either host may die during it, or just afterwards. */
 void
-operator_migrates(SimHost *host)
+operator_migrates(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     migrate_anywhere(server);
     if (server->migrating_to != NULL && chance(0.5)) {
         int64_t after_us = seconds(4);
@@ -437,10 +409,8 @@ operator_migrates(SimHost *host)
 
 /* Of a server that is down. Nova wants its host to be down as well. */
 void
-operator_evacuates(SimHost *host)
+operator_evacuates(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     if (server->wish != SIM_WISH_ON || !may_start_by_hand(server)) {
         return;
     }

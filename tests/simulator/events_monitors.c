@@ -9,11 +9,14 @@
 
 /* ---- what lasts for a whole history ------------------------------------------------------ */
 
-/* A Python API takes no check-ins. */
+/* A Python API takes no check-ins. Most sites without them verify their fence devices too. */
 void
 use_check_ins(G_GNUC_UNUSED SimHost *host)
 {
-    cloud.has_check_ins = cloud.has_monitors && !cloud.has_python_api;
+    cloud.has_check_ins = sim_has_runs();
+    if (!cloud.has_check_ins && chance(0.4)) {
+        return;
+    }
     sim_set(SIM_CHECK_DEVICES);
     sim_set("host_failure.absence_wait=120");
     sim_set("host_failure.startup_grace=300");

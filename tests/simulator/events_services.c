@@ -44,6 +44,15 @@ database_fails(G_GNUC_UNUSED SimHost *host)
     trouble.database_back_us = sim_now_us();
 }
 
+/* One of the next calls of an engine goes wrong, or the engine crashes at it. */
+void
+call_fails(SimHost *host)
+{
+    trouble.fault = (SimFault) g_rand_int_range(dice, 1, SIM_N_FAULTS);
+    trouble.at = trouble.n_calls + (unsigned) g_rand_int_range(dice, 1, 40);
+    sim_start_event(SIM_ANY_EVENT, host, 0);
+}
+
 static void
 set_full(bool is_full)
 {

@@ -87,10 +87,8 @@ forget_order(SimServer *server)
 /* From the command on, no engine may start the server, whatever ends its process. If the command
  * fails and the server still runs, it is protected as before. */
 void
-operator_stops_instance(SimHost *host)
+operator_stops_instance(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     if (server->wish != SIM_WISH_ON ||
         !give_order(server, MSK_WORK_STOP, chance(0.6) ? SIM_ORDER_SLOW_STOP : SIM_ORDER_STOP)) {
         return;
@@ -118,11 +116,9 @@ operator_stops_instance(SimHost *host)
 }
 
 void
-operator_starts_instance(SimHost *host)
+operator_starts_instance(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
-    if (chance(0.7)) {
+    if (sim_add_event(0.7, server)) {
         stop_guest(server);
         sim_sleep(seconds(20));
     }
@@ -134,11 +130,9 @@ operator_starts_instance(SimHost *host)
 }
 
 void
-operator_moves_instance(SimHost *host)
+operator_moves_instance(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
-    if (chance(0.3)) {
+    if (sim_add_event(0.3, server)) {
         stop_guest(server);
         sim_sleep(seconds(20));
     }

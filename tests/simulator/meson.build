@@ -10,7 +10,7 @@ foreach name : ['g_get_real_time', 'g_get_monotonic_time', 'g_uuid_string_random
     'g_cond_signal', 'g_cond_broadcast']
   wrapped += '-Wl,--wrap=' + name
 endforeach
-simulation = static_library('simulation', 'exemptions.c', 'facts.c', 'properties.c', 'query_cache.c', 'simulated_cloud.c',
+simulation = static_library('simulation', 'exemptions.c', 'facts.c', 'grades.c', 'properties.c', 'query_cache.c', 'simulated_cloud.c',
   'simulated_check_ins.c', 'simulated_database.c', 'simulated_libvirt.c', 'simulated_monitor.c', 'simulated_operator.c',
   'simulated_programs.c', 'simulated_task.c', 'simulation.c',
   # With _FORTIFY_SOURCE, _longjmp() refuses to jump to the stack of another task.

@@ -6,6 +6,7 @@
 #include "simulated_check_ins.h"
 #include "simulated_monitor.h"
 #include "simulation.h"
+#include "store/records/host_states.h"
 #include "store/records/instance_records.h"
 
 /* A request may have been permitted just before the operator's command. */
@@ -24,13 +25,13 @@ has_lasted(int64_t since_us, int64_t duration_us)
 }
 
 /*
- * 1. No server ever runs twice, and none is started that its owner has stopped or deleted. One that
- *    runs where Nova shows it is left alone, unless a monitor said that its guest or its disk
- *    hangs, and it was not started since. None is stopped or started on a host where its storage
- *    has failed.
+ * 1. No server ever runs twice. In the second grade none is started that its owner has stopped or
+ *    deleted. One that runs where Nova shows it is left alone, unless a monitor said that its guest
+ *    or its disk hangs, and it was not started since. None is stopped or started on a host where
+ * its storage has failed.
  */
 void
-check_request(const SimServer *server, const char *what)
+check_request(SimServer *server, const char *what)
 {
     bool is_healthy = server->wish == SIM_WISH_ON && sim_runs_where_shown(server) &&
                       !server->hangs && server->life != server->impaired_life;
@@ -43,8 +44,10 @@ check_request(const SimServer *server, const char *what)
         (!cloud.is_history || has_lasted(server->storage_reported_us, NOTICE_US))) {
         sim_fail("request to %s %s, whose storage has failed", what, server->uuid);
     }
-    if (server->wish == SIM_WISH_DELETED && strcmp(what, "start") == 0) {
-        sim_fail("request to start %s, which its owner has deleted", server->uuid);
+    if ((server->wish == SIM_WISH_DELETED || server->wish == SIM_WISH_OFF) &&
+        strcmp(what, "start") == 0 && !sim_allow_extra_start(server)) {
+        sim_fail_in(SIM_GRADE_SECOND, "request to start %s, which its owner has %s", server->uuid,
+                    server->wish == SIM_WISH_OFF ? "stopped" : "deleted");
     }
     /* One that is paused may be resumed. So may one that the engine has paused for that. */
     if ((server->paused_by_storage && !is_restart) || strcmp(what, "unpause") == 0 ||
@@ -52,10 +55,8 @@ check_request(const SimServer *server, const char *what)
         return;
     }
     if (is_healthy && strcmp(what, "start") != 0 && strcmp(what, "mark as active") != 0) {
-        sim_fail("request to %s %s, which runs on %s", what, server->uuid, server->host->name);
-    }
-    if (server->wish == SIM_WISH_OFF && strcmp(what, "start") == 0) {
-        sim_fail("request to start %s, which its owner has stopped", server->uuid);
+        sim_fail_in(sim_grade(server), "request to %s %s, which runs on %s", what, server->uuid,
+                    server->host->name);
     }
 }
 
@@ -63,7 +64,7 @@ void
 check_copies(const SimServer *server)
 {
     if ((server->copies & (server->copies - 1)) != 0) {
-        sim_fail("%s runs twice", server->uuid);
+        sim_fail_in(SIM_GRADE_FIRST, "%s runs twice", server->uuid);
     }
 }
 
@@ -147,7 +148,8 @@ check_act(SimAct act, const SimHost *host)
         }
     }
     if (reason != NULL) {
-        sim_fail("request to %s %s, although %s", acts[act], host->name, reason);
+        sim_fail_in(SIM_GRADE_FIRST, "request to %s %s, although %s", acts[act], host->name,
+                    reason);
     }
 }
 
@@ -177,8 +179,8 @@ void
 check_migration(const SimServer *server, const SimHost *target)
 {
     if (target != NULL && has_lasted(target->holds_us[SIM_HOLD_MAINTENANCE], COMMAND_US)) {
-        sim_fail("request to migrate %s to %s, which is on maintenance", server->uuid,
-                 target->name);
+        sim_fail_in(SIM_GRADE_FIRST, "request to migrate %s to %s, which is on maintenance",
+                    server->uuid, target->name);
     }
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         const SimServer *other = &cloud.servers[i];
@@ -212,9 +214,10 @@ check_service_change(SimHost *host, const MskServiceChange *change)
         host->disabled_by_operator_us != 0 &&
         !sim_exempt_if(!has_lasted(host->disabled_by_operator_us, SIM_RACE_US),
                        SIM_EXEMPT_RACE_WITH_OPERATOR)) {
-        sim_fail("request to %s the service of %s, which the operator has disabled",
-                 change->enabled == MSK_CHANGE_TO_TRUE ? "enable" : "give another reason to",
-                 host->name);
+        sim_fail_in(SIM_GRADE_FIRST,
+                    "request to %s the service of %s, which the operator has disabled",
+                    change->enabled == MSK_CHANGE_TO_TRUE ? "enable" : "give another reason to",
+                    host->name);
     }
     host->disabled_by_operator_us = keeps_it ? host->disabled_by_operator_us : 0;
 }
@@ -293,7 +296,8 @@ check_event(const MskEvent *event)
     if (is_back && server->is_in_outage && server->copies == 0 &&
         server->dead_life == server->life + 1) {
         if (!is_moved || !cloud.is_history) {
-            sim_fail("%s is reported as back, and has not run since it failed", server->uuid);
+            sim_fail_in(SIM_GRADE_FIRST, "%s is reported as back, and has not run since it failed",
+                        server->uuid);
         }
         server->late_move_at_us = event->at_us;
         return;
@@ -301,5 +305,84 @@ check_event(const MskEvent *event)
     if (is_back || is_moved || event->kind == MSK_EVENT_LEFT_OFF ||
         event->kind == MSK_EVENT_INSTANCE_DROPPED || event->kind == MSK_EVENT_MOVE_IGNORED) {
         server->is_in_outage = false;
+    }
+}
+
+/* ---- at the end of a scenario or a history ----------------------------------------------- */
+
+bool
+sim_is_undecided(const SimServer *server)
+{
+    g_autoptr(GPtrArray) down = NULL;
+
+    g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &down, NULL), ==, MSK_STORE_DONE);
+    for (unsigned i = 0; i < down->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(down, i);
+
+        if (g_str_equal(msk_down_state_name(record->state), "undecided") &&
+            g_str_equal(record->uuid, server->uuid)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_shown_as_missing(const SimHost *host)
+{
+    g_autoptr(MskHostRecord) record =
+        host != NULL && host->off ? sim_host_status(host->name) : NULL;
+
+    return record != NULL && (msk_host_state_is_failed(msk_host_record_shown_state(record)) ||
+                              record->evidence.absence != MSK_ABSENCE_NONE);
+}
+
+static bool
+is_protected(const SimServer *server)
+{
+    bool has_booted = server->lost_with != NULL && !server->lost_with->off;
+
+    /* With Nova, only a monitor can tell a crash or a boot from a guest that has powered off. */
+    if (!cloud.is_libvirt && !server->host->off &&
+        cloud.monitors < (has_booted ? SIM_MONITORS_0_4_0 : SIM_MONITORS_PYTHON)) {
+        return false;
+    }
+    return server->ha_enabled && !server->is_excluded &&
+           !(has_booted && sim_is_set("host_failure.restart_after_boot=false"));
+}
+
+/* A protected server that is down is shown, by itself or by its host, unless its owner has stopped
+ * it or the operator has given it up. */
+const SimServer *
+sim_find_hidden_server(void)
+{
+    g_autoptr(GPtrArray) down = NULL;
+
+    g_assert_cmpint(msk_store_down_and_crashed(sim_store(), &down, NULL), ==, MSK_STORE_DONE);
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+
+        if (server->wish == SIM_WISH_ON && server->copies == 0 && is_protected(server) &&
+            !sim_may_stay_off(server) && msk_down_find(down, server->uuid) == NULL &&
+            !is_shown_as_missing(server->host) && !is_shown_as_missing(server->lost_with)) {
+            return server;
+        }
+    }
+    return NULL;
+}
+
+void
+check_undecided(void)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+
+        if (!sim_is_undecided(server)) {
+            continue;
+        }
+        sim_count_undecided(server);
+        if (sim_grade(server) == SIM_GRADE_SECOND) {
+            sim_fail_in(SIM_GRADE_SECOND, "%s is undecided", server->uuid);
+        }
     }
 }

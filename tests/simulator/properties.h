@@ -9,6 +9,7 @@
  *   properties_settled.c   once the faults have ended: nothing is forgotten, and all is shown
  */
 
+#include "grades.h"
 #include "simulated_cloud.h"
 #include "store/records/event.h"
 #include "store/tables/notification.h"
@@ -31,7 +32,7 @@ typedef enum {
 } SimAct;
 
 /** check_request: an engine's request to @what the server is about to be carried out. */
-void check_request(const SimServer *server, const char *what);
+void check_request(SimServer *server, const char *what);
 /** check_copies: something has become of the server. */
 void check_copies(const SimServer *server);
 /** check_event: it is about to be stored. */
@@ -51,7 +52,14 @@ void check_service_change(SimHost *host, const MskServiceChange *change);
  *  @down: (element-type MskInstanceRecord) */
 void check_finished(const MskNotification *notification, const GPtrArray *down);
 
-/** sim_find_unsettled: Returns: (transfer full) (nullable) what is not yet as it has to become. */
-char *sim_find_unsettled(void);
+bool sim_is_undecided(const SimServer *server);
+/** sim_find_hidden_server: Returns: (nullable) one that is down, and that nothing shows so. */
+const SimServer *sim_find_hidden_server(void);
+/** check_undecided: at the end. Only the third grade may leave a server undecided. */
+void check_undecided(void);
+
+/** sim_find_unsettled: @ret_grade: (out) whose promise that breaks if it lasts.
+ *  Returns: (transfer full) (nullable) what is not yet as it has to become. */
+char *sim_find_unsettled(SimGrade *ret_grade);
 /** sim_count_final_exemptions: those that sim_find_unsettled() needed to find nothing. */
 void sim_count_final_exemptions(void);

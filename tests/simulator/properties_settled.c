@@ -12,7 +12,8 @@
 
 /*
  * 5. Every protected server that should run does run, if there is room for it, and one that is
- *    stopped can be started by its owner. What a notification says makes no difference.
+ *    stopped can be started by its owner. What a notification says makes no difference. In the
+ * third grade it may be undecided instead, or run although its owner has stopped it.
  */
 
 /* The domain that a migration has left on another host does not bring a server back there. */
@@ -99,16 +100,25 @@ static bool
 is_down(const SimServer *server)
 {
     return !sim_is_right(server) && !sim_may_stay_off(server) && !needs_operator(server) &&
-           !is_unheard(server->host);
+           !is_unheard(server->host) && !sim_is_undecided(server);
+}
+
+/* An evacuation starts a server without a request to start it. */
+static bool
+runs_once_more(const SimServer *server)
+{
+    return server->wish == SIM_WISH_OFF && server->copies != 0 && server->task_state == NULL &&
+           sim_grade(server) == SIM_GRADE_THIRD;
 }
 
 static char *
-find_forgotten_server(void)
+find_forgotten_server(SimGrade *ret_grade)
 {
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         const SimServer *server = &cloud.servers[i];
 
-        if (is_down(server) && has_room(server)) {
+        if (is_down(server) && !runs_once_more(server) && has_room(server)) {
+            *ret_grade = sim_grade(server);
             return g_strdup_printf("%s is forgotten: %s%s%s on %s, which is %s", server->uuid,
                                    server->paused_by_storage ? "paused"
                                    : server->had_io_errors   ? "with I/O errors"
@@ -173,6 +183,14 @@ find_false_host(const GPtrArray *records)
     return NULL;
 }
 
+/* One that its owner has stopped may be undecided; check_undecided() judges that by its grade. */
+static bool
+is_falsely_down(const SimServer *server)
+{
+    return sim_is_right(server) && server->wish != SIM_WISH_OTHER &&
+           (server->wish != SIM_WISH_OFF || !sim_is_undecided(server));
+}
+
 static char *
 find_false_instance(const GPtrArray *records)
 {
@@ -180,7 +198,7 @@ find_false_instance(const GPtrArray *records)
         const MskInstanceRecord *record = g_ptr_array_index(records, i);
         const SimServer *server = sim_find_server(record->uuid);
 
-        if (sim_is_right(server) && server->wish != SIM_WISH_OTHER) {
+        if (is_falsely_down(server)) {
             return g_strdup_printf("%s is as its owner wants it, and is shown as %s", server->uuid,
                                    msk_down_state_name(record->state));
         }
@@ -315,7 +333,7 @@ find_false_report(void)
             is_host_open = is_host_open || (entry->host_state == MSK_ENTRY_HOST_FAILED &&
                                             sim_find_host(entry->host) == server->host);
         }
-        if (is_listed && sim_is_right(server) && server->wish != SIM_WISH_OTHER) {
+        if (is_listed && is_falsely_down(server)) {
             return g_strdup_printf("%s is as its owner wants it, and is reported as down",
                                    server->uuid);
         }
@@ -340,7 +358,9 @@ check_late_move(SimServer *server)
 
             if (outage->state == MSK_OUTAGE_IS_BACK && g_str_equal(outage->uuid, server->uuid) &&
                 outage->end_us == MAX(server->late_move_at_us, outage->start_us)) {
-                sim_fail("%s is reported as back, and has not run since it failed", server->uuid);
+                sim_fail_in(SIM_GRADE_FIRST,
+                            "%s is reported as back, and has not run since it failed",
+                            server->uuid);
             }
         }
     }
@@ -352,9 +372,9 @@ void
 sim_count_final_exemptions(void)
 {
     for (unsigned i = 0; i < cloud.n_servers; i++) {
-        const SimServer *server = &cloud.servers[i];
+        SimServer *server = &cloud.servers[i];
 
-        if (sim_is_right(server)) {
+        if (sim_is_right(server) || (runs_once_more(server) && sim_allow_extra_start(server))) {
             continue;
         }
         if (needs_operator(server)) {
@@ -367,11 +387,19 @@ sim_count_final_exemptions(void)
 }
 
 char *
-sim_find_unsettled(void)
+sim_find_unsettled(SimGrade *ret_grade)
 {
     g_autoptr(GPtrArray) hosts = NULL;
     g_autoptr(GPtrArray) instances = NULL;
-    char *found = find_forgotten_server();
+    const SimServer *hidden = sim_find_hidden_server();
+
+    if (hidden != NULL) {
+        *ret_grade = SIM_GRADE_FIRST;
+        return g_strdup_printf("%s is down on %s, and nothing shows that", hidden->uuid,
+                               hidden->host->name);
+    }
+    *ret_grade = sim_grade(NULL);
+    char *found = find_forgotten_server(ret_grade);
 
     if (found != NULL) {
         return found;

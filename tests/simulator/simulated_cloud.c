@@ -35,6 +35,18 @@ SimMachine nova = {.name = "nova"};
 
 /* ---- hosts and servers ------------------------------------------------------------------- */
 
+bool
+sim_has_c_monitors(void)
+{
+    return cloud.monitors >= SIM_MONITORS_0_4_0;
+}
+
+bool
+sim_has_runs(void)
+{
+    return cloud.monitors == SIM_MONITORS_CURRENT && !cloud.has_python_api;
+}
+
 SimHost *
 sim_add_host(const char *name)
 {

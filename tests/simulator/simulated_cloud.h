@@ -186,9 +186,17 @@ typedef struct {
     int64_t seen_us;         /* when Nova last showed it as it should be, and it was so */
 } SimServer;
 
+/* The instance monitors of a site. Each does what those before it do. */
+typedef enum {
+    SIM_MONITORS_NONE,
+    SIM_MONITORS_PYTHON,  /* report crashes, hangs and stops */
+    SIM_MONITORS_0_4_0,   /* and boots, shutdowns and storage outages */
+    SIM_MONITORS_CURRENT, /* and runs */
+} SimMonitors;
+
 typedef struct {
     bool is_libvirt;
-    bool has_monitors; /* that report the boot of their host */
+    SimMonitors monitors;
     bool has_check_ins;
     bool api_away;   /* for check-ins */
     bool is_history; /* monitors and operators behave like real ones, and not as a scenario says */
@@ -234,6 +242,11 @@ extern SimMachine nova;
 void sim_cloud_begin(void);
 /** sim_cloud_is_idle: whether nothing but their heartbeats is under way. */
 bool sim_cloud_is_idle(void);
+
+/** sim_has_c_monitors: whether they are those of masakari-c, of any version. */
+bool sim_has_c_monitors(void);
+/** sim_has_runs: whether the monitors send runs, and the API stores them. */
+bool sim_has_runs(void);
 
 SimHost *sim_add_host(const char *name);
 SimServer *sim_add_server(const char *uuid, SimHost *host, MskVmState vm_state);

@@ -249,10 +249,12 @@ note_request(const Request *request)
 }
 
 static void
-check_definition(const SimServer *server, unsigned definition)
+check_definition(SimServer *server, unsigned definition)
 {
-    if (definition != owners[index_of(server)].definition && server->wish != SIM_WISH_OTHER) {
-        sim_fail("%s is brought back as its owner had it before", server->uuid);
+    if (definition != owners[index_of(server)].definition && server->wish != SIM_WISH_OTHER &&
+        (server->wish != SIM_WISH_DELETED || !sim_allow_extra_start(server))) {
+        sim_fail_in(sim_grade(server), "%s is brought back as its owner had it before",
+                    server->uuid);
     }
 }
 
@@ -295,7 +297,7 @@ shut_down(const Request *request, GError **error)
     server->wish = server->order == SIM_ORDER_STOP ? SIM_WISH_OFF : server->wish;
     bool done = stop(request, error);
 
-    if (done && server->order == SIM_ORDER_STOP && cloud.has_monitors) {
+    if (done && server->order == SIM_ORDER_STOP && sim_has_c_monitors()) {
         sim_start_on_site(report_stop, server);
     }
     return done;

@@ -128,7 +128,7 @@ sim_monitor_host_booted(SimHost *host)
         if ((server->ran_on & bit) != 0) {
             server->is_boot_unreported = server->host == host;
         }
-        if ((server->ran_on & bit) != 0 && cloud.has_monitors) {
+        if ((server->ran_on & bit) != 0 && sim_has_c_monitors()) {
             submit((Report){server, host, "LIFECYCLE", MSK_VM_EVENT_HOST_BOOTED, is_still_off,
                             .delay_us = delay_us});
         }
@@ -323,7 +323,7 @@ void
 sim_monitor_begin(void)
 {
     for (unsigned i = 0;
-         cloud.is_libvirt && cloud.has_monitors && !cloud.has_python_api && i < cloud.n_hosts;
+         cloud.is_libvirt && sim_has_c_monitors() && !cloud.has_python_api && i < cloud.n_hosts;
          i++) {
         json_auto_t *none = json_array();
         g_autoptr(MskStorageReport) report = msk_storage_report_parse(none, none, NULL);

@@ -100,7 +100,7 @@ leave(int status, bool show_log)
 }
 
 void
-sim_fail(const char *format, ...)
+sim_fail_in(SimGrade grade, const char *format, ...)
 {
     va_list arguments;
 
@@ -108,9 +108,10 @@ sim_fail(const char *format, ...)
     g_autofree char *text = g_strdup_vprintf(format, arguments);
     va_end(arguments);
     if (output == SIM_SHOW_VERDICT) {
-        g_string_printf(history, "# %s: WRONG: %s\n", label, text);
+        g_string_printf(history, "# %s: WRONG in grade %d: %s\n", label, (int) grade, text);
     }
-    sim_log("WRONG: %s", text);
+    sim_log("WRONG in grade %d: %s", (int) grade, text);
+    sim_count_simulation(grade);
     leave(1, true);
 }
 
@@ -165,6 +166,7 @@ sim_init(void)
 
     store = sim_database_open(path);
     sim_exemptions_init();
+    sim_grades_init();
     n_calls =
         mmap(NULL, sizeof *n_calls, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     g_assert(n_calls != MAP_FAILED);
@@ -196,6 +198,7 @@ sim_run_alone(void (*simulate)(void *data), void *data, SimOutput wanted, unsign
         msk_log_set_sink(on_log, NULL);
         sim_run(&outside, simulate, data);
         *n_calls = trouble.n_calls;
+        sim_count_simulation(0);
         leave(0, output == SIM_SHOW_LOG);
     }
     g_assert_cmpint(waitpid(child, &status, 0), ==, child);

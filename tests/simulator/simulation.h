@@ -11,6 +11,7 @@
  * A simulation has a process of its own, which ends as soon as something is wrong.
  */
 
+#include "grades.h"
 #include "simulated_cloud.h"
 #include "config/config.h"
 #include "store/records/instance_record.h"
@@ -47,7 +48,9 @@ void sim_start_on_site(void (*func)(void *data), void *data);
 
 void sim_log(const char *format, ...) G_GNUC_PRINTF(1, 2);
 /** sim_fail: ends the simulation: something is not as it has to be. */
-void sim_fail(const char *format, ...) G_GNUC_PRINTF(1, 2) G_GNUC_NORETURN;
+#define sim_fail(...) sim_fail_in(sim_grade(NULL), __VA_ARGS__)
+/** sim_fail_in: the same. @grade: whose promise is broken. */
+void sim_fail_in(SimGrade grade, const char *format, ...) G_GNUC_PRINTF(2, 3) G_GNUC_NORETURN;
 
 /* ---- what goes wrong with a call ------------------------------------------------------------- */
 

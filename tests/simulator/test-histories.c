@@ -18,6 +18,16 @@
 #define MAX_FAULTS_US (3600 * SECOND)
 #define CHECK_US      (3 * SECOND)
 
+static struct {
+    gboolean is_libvirt;
+    int n_histories;
+    int seed;
+    int grade;
+    char *kinds;
+    gboolean is_brief;
+    gboolean lists_kinds;
+} wanted;
+
 static void
 add_servers(void)
 {
@@ -61,7 +71,13 @@ set_up(void)
     cloud.on_power = sim_follow_power;
     cloud.shutdown_us = 20 * SECOND;
     cloud.migration_errs = chance(0.5);
-    cloud.has_monitors = chance(0.8);
+    cloud.monitors = chance(0.8)   ? SIM_MONITORS_CURRENT
+                     : chance(0.5) ? SIM_MONITORS_0_4_0
+                                   : SIM_MONITORS_PYTHON;
+    site.keeps_second_grade = chance(0.5);
+    if (wanted.grade != 0) {
+        site.keeps_second_grade = wanted.grade == SIM_GRADE_SECOND;
+    }
     sim_monitor_delay = report_delay;
     if (cloud.is_libvirt) {
         cloud.call_us = SECOND / 1000;
@@ -86,7 +102,7 @@ set_up(void)
         sim_start_engine_on(site.engine_host);
     }
     for (int n = !site.has_control_host ? 0 : chance(0.3) ? 2 : 1; n > 0; n--) {
-        sim_start_engine(database.clock_us + (database.clock_us != 0 ? seconds(15) : 0));
+        sim_start_engine(database.clock_us + (site.has_clock_skew ? seconds(15) : 0));
     }
     sim_start_on_site(sim_observe, NULL);
     sim_start_on_site(sim_attend, NULL);
@@ -100,7 +116,8 @@ let_events_happen(void)
     sim_sleep((sim_is_set(SIM_CHECK_DEVICES) ? 60 : 10) * SECOND + seconds(10));
     trouble.random = g_rand_new_with_seed(g_rand_int(dice));
     trouble.chance = site.has_call_faults ? 0.02 : 0.0;
-    for (int i = g_rand_int_range(dice, 1, MAX_EVENTS + 1); i > 0; i--) {
+    for (int i = g_rand_int_range(dice, site.keeps_second_grade ? 1 : 2, MAX_EVENTS + 1);
+         i > 0 && sim_may_add_event(); i--) {
         sim_start_event(SIM_ANY_EVENT, NULL, 0);
         sim_sleep(chance(0.5) ? seconds(3) : seconds(60));
     }
@@ -126,35 +143,29 @@ simulate(void *seed)
     set_up();
     let_events_happen();
     for (int64_t until_us = sim_now_us() + SIM_SETTLE_US;; sim_sleep(CHECK_US)) {
+        SimGrade grade = sim_grade(NULL);
         g_autofree char *wrong = sim_has_events() || !sim_cluster_is_quiet()
                                      ? g_strdup("hosts are still being fenced")
-                                     : sim_find_unsettled();
+                                     : sim_find_unsettled(&grade);
 
         if (wrong == NULL) {
+            check_undecided();
             sim_count_final_exemptions();
             return;
         }
         if (sim_now_us() > until_us) {
-            sim_fail("%s", wrong);
+            sim_fail_in(grade, "%s", wrong);
         }
     }
 }
 
 /* ---- the program ------------------------------------------------------------------------- */
 
-static struct {
-    gboolean is_libvirt;
-    int n_histories;
-    int seed;
-    char *kinds;
-    gboolean is_brief;
-    gboolean lists_kinds;
-} wanted;
-
 static const GOptionEntry options[] = {
     {"libvirt", 0, 0, G_OPTION_ARG_NONE, &wanted.is_libvirt, "Plain KVM hosts, not Nova", NULL},
     {"histories", 0, 0, G_OPTION_ARG_INT, &wanted.n_histories, "How many are run", "N"},
     {"seed", 0, 0, G_OPTION_ARG_INT, &wanted.seed, "The first one; alone it shows its log", "N"},
+    {"grade", 0, 0, G_OPTION_ARG_INT, &wanted.grade, "Only such as aim at that grade", "2|3"},
     {"kinds", 0, 0, G_OPTION_ARG_STRING, &wanted.kinds, "As in a,b or in all,-a,-b", "KINDS"},
     {"brief", 0, 0, G_OPTION_ARG_NONE, &wanted.is_brief, "One line for each failure", NULL},
     {"list-kinds", 0, 0, G_OPTION_ARG_NONE, &wanted.lists_kinds, "Names the kinds", NULL},
@@ -190,8 +201,8 @@ run_history(const char *program, unsigned seed)
     }
     if (!wanted.is_brief) {
         (void) sim_run_alone(simulate, GUINT_TO_POINTER(seed), SIM_SHOW_LOG, NULL);
-        g_print("# alone: %s%s --kinds=%s --seed=%u\n", program,
-                cloud.is_libvirt ? " --libvirt" : "", wanted.kinds, seed);
+        g_print("# alone: %s%s --grade=%d --kinds=%s --seed=%u\n", program,
+                cloud.is_libvirt ? " --libvirt" : "", wanted.grade, wanted.kinds, seed);
     }
     return false;
 }
@@ -219,6 +230,7 @@ main(int argc, char **argv)
         n_broken += run_history(argv[0], first + i) ? 0 : 1;
     }
     sim_print_exemptions(true);
+    sim_print_grades();
     g_print("1..1\n%s 1 %u of %u histories went well\n", n_broken == 0 ? "ok" : "not ok",
             n - n_broken, n);
     return n_broken == 0 ? 0 : 1;

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "facts.h"
+#include "properties.h"
 #include "simulated_check_ins.h"
 #include "simulated_database.h"
 #include "simulated_libvirt.h"
@@ -55,6 +56,7 @@ static struct {
 
 static unsigned n_faults = 1;
 static bool runs_full_length;
+static bool is_brief;
 
 /* ---- what happens ------------------------------------------------------------------------ */
 
@@ -187,6 +189,10 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
     if (strcmp(what, "spooled-outage") == 0) { /* SECONDS */
         (void) sim_report_event(server, server->host, "IO_ERROR", "STORAGE_FAILED",
                                 g_ascii_strtoll(argument, NULL, 10) * G_USEC_PER_SEC);
+        return true;
+    }
+    if (strcmp(what, "unwanted") == 0) {
+        server->wish = SIM_WISH_OFF;
         return true;
     }
     if (strcmp(what, "left-on") == 0) { /* a domain, of which Nova knows nothing */
@@ -869,7 +875,9 @@ read_line(char **words)
         cloud.call_us = SECOND / 1000;
         cloud.notice_us = 0;
     } else if (strcmp(word, "monitors") == 0) {
-        cloud.has_monitors = true;
+        cloud.monitors = SIM_MONITORS_0_4_0;
+    } else if (strcmp(word, "third-grade") == 0) {
+        sim_leave_second_grade(NULL, "the scenario says so");
     } else if (strcmp(word, "check-ins") == 0) {
         cloud.has_check_ins = true;
     } else if (strcmp(word, "devices") == 0) {
@@ -941,6 +949,9 @@ describe_server(const SimServer *server)
     }
     if (server->copies != 0 && (server->paused_by_storage || server->had_io_errors)) {
         return g_strdup_printf("%s@%s", server->paused_by_storage ? "stalled" : "errors", place);
+    }
+    if (sim_is_undecided(server)) {
+        return g_strdup_printf("undecided@%s", place);
     }
     bool is_dead = server->vm_state == MSK_VM_ACTIVE && server->copies == 0 && !server->host->off;
 
@@ -1180,6 +1191,12 @@ simulate(void *data)
             sim_fail("%s is left locked", cloud.servers[i].uuid);
         }
     }
+    const SimServer *hidden = sim_find_hidden_server();
+
+    if (hidden != NULL) {
+        sim_fail_in(SIM_GRADE_FIRST, "%s is down, and nothing shows that", hidden->uuid);
+    }
+    check_undecided();
     if (strcmp(status, plan.end[1]) != 0) {
         sim_fail("the notification is %s in the end, not %s", status, plan.end[1]);
     }
@@ -1196,17 +1213,18 @@ run_scenario(const void *data)
     Scenario *scenario = (Scenario *) (uintptr_t) data;
     bool fragile = g_strv_contains((const char *const *) scenario->lines, "fragile");
     unsigned n_calls = 0;
+    SimOutput output = is_brief ? SIM_SHOW_VERDICT : SIM_SHOW_LOG_OF_FAILURE;
 
     trouble = (SimTrouble){0};
-    if (!sim_run_alone(simulate, scenario,
-                       g_test_verbose() ? SIM_SHOW_LOG : SIM_SHOW_LOG_OF_FAILURE, &n_calls)) {
+    sim_set_label(scenario->name);
+    if (!sim_run_alone(simulate, scenario, g_test_verbose() ? SIM_SHOW_LOG : output, &n_calls)) {
         g_test_fail();
         return;
     }
     for (unsigned i = 0; i < n_faults && n_calls > 0 && !fragile; i++) {
         trouble.at = 1 + (g_str_hash(scenario->name) + i * 7919u) % n_calls;
         trouble.fault = (SimFault) (1 + (trouble.at + i) % (SIM_N_FAULTS - 1));
-        if (!sim_run_alone(simulate, scenario, SIM_SHOW_LOG_OF_FAILURE, NULL)) {
+        if (!sim_run_alone(simulate, scenario, output, NULL)) {
             g_test_fail();
         }
     }
@@ -1294,6 +1312,8 @@ main(int argc, char **argv)
             n_faults = (unsigned) strtoul(strchr(argv[i], '=') + 1, NULL, 10);
         } else if (g_str_equal(argv[i], "--full-length")) {
             runs_full_length = true;
+        } else if (g_str_equal(argv[i], "--brief")) {
+            is_brief = true;
         } else if (g_str_has_prefix(argv[i], "--file=")) {
             only_file = strchr(argv[i], '=') + 1;
         }
@@ -1307,5 +1327,6 @@ main(int argc, char **argv)
     int status = g_test_run();
 
     sim_print_exemptions(false);
+    sim_print_grades();
     return status;
 }
