@@ -13,6 +13,7 @@
 #include "base/datetime.h"
 #include "store/records/notification_create.h"
 #include "store/records/progress_rows.h"
+#include "store/records/run.h"
 #include "store/tables/notification_rows.h"
 #include "store/tables/page.h"
 
@@ -162,6 +163,10 @@ msk_api_notification_create(MskApiCall *call)
     if (!check_payload(call, notification->type, json_object_get(fields, "payload")) ||
         !msk_api_identify_sender(call, hostname, &host)) {
         return;
+    }
+    if (strcmp(notification->type, "VM") == 0) {
+        msk_run_add_to_payload(json_object_get(fields, "payload"),
+                               msk_http_request_header(call->http, MSK_RUN_HEADER));
     }
     msk_json_write(payload, json_object_get(fields, "payload"));
     notification->payload = g_strdup(payload->str);

@@ -25,6 +25,7 @@ engine = static_library('engine',
   'nova/nova_record.c', 'nova/survey_queries.c',
   'nova/process_recovery.c', 'nova/refusals.c', 'nova/server_poller.c', 'nova/survey_groups.c',
   'nova/survey_instances.c', 'plan/forecast.c', 'plan/instance_rules.c', 'plan/planner.c',
+  'core/instance_notice.c', 'core/should_run.c',
   'core/down_count.c', 'libvirt/unreported_crash.c', 'plan/gauges.c', 'plan/lapses.c',
   'plan/room_watch.c', 'plan/shared_plan.c', 'plan/survey.c', 'planned/next_step.c',
   'planned/work_commands.c', 'planned/work_plan.c', 'planned/work_run.c', 'planned/work_step.c',
@@ -34,7 +35,7 @@ engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependen
 
 foreach name : [
     'plan/lapses',
-    'core/outage_log',
+    'core/instance_notice', 'core/should_run', 'core/outage_log',
     'core/engine_metrics', 'core/triage', 'core/versioned_events', 'core/wishes', 'host/gates',
     'host/liveness', 'host/next_step', 'host/silence',
     'instance/next_step', 'instance/restart_decision',

@@ -8,11 +8,11 @@ common_steps = ['0001-8f848eb45d03', '0002-8bdf5929c5a6', '0003-13adff5efb9a', '
 foreach kind, own_steps : {
   'sqlite': ['0007-guests', '0008-indexes', '0009-states', '0010-converted', '0011-down-instances',
              '0012-records', '0013-placements', '0014-work', '0015-storage', '0016-monitors',
-             '0017-findings', '0018-devices', '0019-messages'],
+             '0017-findings', '0018-devices', '0019-messages', '0020-runs'],
   'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted',
               '0012-down-instances', '0013-records', '0014-placements', '0015-work',
               '0016-storage', '0017-monitors', '0018-findings', '0019-devices',
-              '0020-messages'],
+              '0020-messages', '0021-runs'],
 }
   steps = []
   foreach step : common_steps + own_steps
@@ -31,6 +31,7 @@ store = static_library('store',
   'db/store.c', 'db/store_options.c', 'records/claim_rows.c', 'records/claim_take.c',
   'records/check_in.c', 'records/device_checks.c', 'records/findings.c', 'records/messages.c',
   'records/messages_text.c', 'records/monitor_lists.c', 'records/monitors.c',
+  'records/run.c', 'records/runs.c',
   'records/known_senders.c', 'records/sender_rules.c', 'records/stamps.c',
   'records/engine_rows.c', 'records/event.c', 'records/event_rows.c', 'records/evidence.c',
   'records/host_edit.c', 'records/host_record.c', 'records/host_states.c', 'records/inheritance.c',
@@ -53,7 +54,7 @@ foreach name : [
     'db/store', 'db/store_lost_answer', 'db/store_options', 'db/store_torture',
     'records/device_checks', 'records/findings', 'records/messages', 'records/monitors',
     'records/claim_rows', 'records/engine_rows', 'records/event', 'records/evidence',
-    'records/growth', 'records/host_states', 'records/instance_record', 'records/instance_records',
+    'records/growth', 'records/host_states', 'records/run', 'records/instance_records',
     'records/lease_watch', 'records/pauses', 'records/placements', 'records/progress',
     'records/progress_rows', 'records/purge', 'records/record_clock', 'records/reserved_hosts',
     'records/storage_reports', 'records/upgrade', 'tables/host', 'tables/host_rows',

@@ -231,7 +231,23 @@ claim_ref(const MskClaim *claim, const char *engine_uuid)
 #define INSTANCE "cccccccc-0000-4000-8000-00000000000c"
 
 /* Any state of an instance's restart but the first. */
-#define STARTING ((MskInstanceState){MSK_PHASE_START, MSK_OWN_STOP_REQUESTED})
+#define STARTING ((MskInstanceState){MSK_PHASE_START, MSK_OWN_STOP_REQUESTED, 7})
+
+G_GNUC_UNUSED static bool
+apply_waiting(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    msk_instance_record_enter(change->instance, MSK_DOWN_WAITING, NULL, change->now);
+    return true;
+}
+
+G_GNUC_UNUSED static MskStoreResult
+save_waiting(MskStore *store, const char *host_uuid, GError **error)
+{
+    const MskRecordScope scope = {.host_uuid = host_uuid, .instance_uuid = INSTANCE};
+    g_auto(MskRecordChanged) changed = {0};
+
+    return msk_store_record_change(store, NULL, &scope, apply_waiting, NULL, &changed, error);
+}
 
 G_GNUC_UNUSED static bool
 apply_starting(MskRecordChange *change, void *data)

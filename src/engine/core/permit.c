@@ -129,8 +129,10 @@ record_intent(const MskAct *act, MskRecordChange *change)
     /* This start answers every failure that is known by now. */
     if (act->restart != NULL && act->kind == MSK_ACT_START) {
         instance->started_at = change->now;
-        instance->is_superseded = true;
-        instance->stopped_at = (MskWallTime){0};
+        /* A run that has been reported since the decision is not outdated by this start. */
+        if (instance->run.number == act->run || act->place != NULL) {
+            instance->run.state = MSK_RUN_OUTDATED;
+        }
     }
 }
 

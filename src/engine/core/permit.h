@@ -46,6 +46,7 @@ typedef struct {
     const MskInstanceState *restart; /* (nullable) */
     const MskMoveRow *move;          /* (nullable) */
 
+    int64_t run;      /* of a start: the number of the last run that was known */
     int64_t until_us; /* when the facts on which it rests expire, on msk_now_us(); 0: never */
 } MskAct;
 

@@ -88,6 +88,24 @@ msk_recovery_read_instance(MskRecovery *recovery, const char *host, const char *
                               ret) == MSK_STORE_DONE;
 }
 
+static bool
+note_instance(MskRecordChange *change, void *data)
+{
+    msk_note_from_engine(change->instance, *(const MskDownNotice *) data, change->wall,
+                         change->now);
+    return true;
+}
+
+MskStoreResult
+msk_store_note_instance(MskStore *store, const MskClaimRef *ref, const char *host_uuid,
+                        const char *uuid, MskDownNotice kind, GError **error)
+{
+    const MskRecordScope scope = {.host_uuid = host_uuid, .instance_uuid = uuid};
+    g_auto(MskRecordChanged) changed = {0};
+
+    return msk_store_record_change(store, ref, &scope, note_instance, &kind, &changed, error);
+}
+
 /* The second attempt comes when upstream's does. */
 void
 msk_attempts_note_end(MskAttempts *attempts, const MskRecovery *recovery, MskRecordTime now)

@@ -35,6 +35,12 @@ bool msk_recovery_change_in(MskRecovery *recovery, const MskRecordScope *scope,
 bool msk_recovery_read_instance(MskRecovery *recovery, const char *host, const char *uuid,
                                 MskInstanceRecord **ret);
 
+/** msk_store_note_instance: msk_note_from_engine() in a transaction of its own.
+ *  Returns: DONE, NOT_FOUND (the host), LOST. */
+MskStoreResult msk_store_note_instance(MskStore *store, const MskClaimRef *ref,
+                                       const char *host_uuid, const char *uuid, MskDownNotice kind,
+                                       GError **error);
+
 /** msk_attempts_note_end: plans the attempt after one that has failed or was held. */
 void msk_attempts_note_end(MskAttempts *attempts, const MskRecovery *recovery, MskRecordTime now);
 

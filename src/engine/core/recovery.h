@@ -85,6 +85,8 @@ typedef struct MskRecovery {
     bool try_again;          /* after the second attempt too */
     bool has_open_moves;     /* of a host */
     MskOutageEnd outage_end; /* of an instance */
+    unsigned n_starts;       /* of an instance, by this attempt */
+    int64_t postponed_us;    /* the pause in its crash loop, for which this attempt has ended */
     bool has_found_it_alive;
     MskWallTime next_attempt; /* as its record has planned it; 0: none */
 } MskRecovery;

@@ -115,7 +115,7 @@ triage_instance(const MskNotification *notification, const json_t *payload)
         triage.is_about_wait = triage.kind == MSK_TRIAGE_NOTE_INSTANCE || is(event, OWN) ||
                                triage.notice == MSK_NOTICE_HAD_IO_ERRORS;
         triage.is_storage_unknown = is(vir_domain_event, MSK_VM_EVENT_STORAGE_UNKNOWN);
-        triage.is_guest_shutdown = is(vir_domain_event, "STOPPED_SHUTDOWN");
+        triage.run = msk_run_from_payload(payload);
     }
     triage.host_report = is(event, OWN) ? MSK_REPORT_NONE : MSK_REPORT_ALIVE;
     triage.sign = triage.notice == MSK_NOTICE_HOST_BOOTED ? MSK_SIGN_BOOT : MSK_SIGN_MONITOR;
@@ -189,7 +189,7 @@ triage_process(const json_t *payload, bool has_services)
     }
     if (!is_nova_compute(text_of(payload, "process_name"))) {
         return end(MSK_NOTIFICATION_FINISHED, NULL,
-                   "skipped: only nova-compute is a process that something is done about");
+                   "skipped: only a failure of nova-compute is recovered");
     }
     return (MskTriage){.kind = MSK_TRIAGE_RECOVER_PROCESS};
 }

@@ -8,9 +8,9 @@
  * events, LIFECYCLE STOPPED_CRASHED and CRASHED_PANICKED are recovered, too.
  */
 
+#include "engine/core/instance_notice.h"
 #include "fence/proof.h"
 #include "store/records/host_record.h"
-#include "store/records/instance_record.h"
 #include "store/records/progress.h"
 #include "store/tables/notification.h"
 
@@ -36,10 +36,10 @@ typedef struct {
     MskSign sign;        /* of MSK_REPORT_ALIVE */
     char *instance_uuid; /* (nullable) */
     MskDownNotice notice;
+    MskRun run;           /* its number or domain_id, if the monitor has named one */
     int64_t unwatched_us; /* from the start of the QEMU process to the notification; 0: unknown */
     bool is_about_wait;   /* it begins or ends a wait for a host or a storage, which has no limit */
     bool is_storage_unknown;      /* the wait for a storage ends without evidence that it works */
-    bool is_guest_shutdown;       /* its guest has powered it off; it was not destroyed */
     MskProof proof;               /* of MSK_TRIAGE_RECOVER_HOST; may be none */
     MskNotificationStatus status; /* of MSK_TRIAGE_END */
     const char *message;          /* (static) (nullable) for the row, where users read it */

@@ -168,21 +168,6 @@ msk_is_in_other_work(const GPtrArray *open_work, const MskWork *own, const char 
     return false;
 }
 
-/* Its monitor's clock may be ahead, unless the stop has also arrived after the order.
- * @instance: (nullable) */
-static bool
-was_stopped_since(const MskInstanceRecord *instance, MskRecordTime ordered_at)
-{
-    if (instance == NULL) {
-        return false;
-    }
-    int64_t skew_us =
-        msk_is_later(instance->since, ordered_at) ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US;
-
-    return instance->stopped_at.wall_us >
-           msk_to_wall(ordered_at, instance->ahead_us).wall_us + skew_us;
-}
-
 MskRuling
 msk_rule_work(const MskWorkFacts *facts)
 {
@@ -203,12 +188,9 @@ msk_rule_work(const MskWorkFacts *facts)
     if (source != NULL && source->wish.maintenance && facts->work->kind == MSK_WORK_MOVE_BACK) {
         return forbid("its host is on maintenance");
     }
-    if (facts->instance != NULL && facts->instance->state != MSK_AT_REST) {
+    if (facts->instance != NULL && facts->instance->state != MSK_AT_REST &&
+        facts->instance->state != MSK_DOWN_UNDECIDED) {
         return defer("its recovery has not ended; see 'masakari-status hosts'");
-    }
-    if (facts->step->action == MSK_STEP_START &&
-        was_stopped_since(facts->instance, facts->work->ordered_at)) {
-        return forbid("it was started and stopped again since this was ordered");
     }
     if (source != NULL && facts->step->action <= MSK_STEP_START &&
         msk_host_stalls(source, facts->step->instance_uuid)) {

@@ -131,10 +131,6 @@ store_fate(MskRecordChange *change, void *data)
     const Fate *fate = data;
     const MskMoveRow *row = fate->move->row;
     MskInstanceRecord *record = change->instance;
-    const MskInstanceNotice notice = {.kind = MSK_NOTICE_LEFT_BEHIND,
-                                      .happened_at = change->now,
-                                      .generated_at = fate->failed_at,
-                                      .received_at = fate->failed_at};
 
     if (has_left(fate->move)) {
         if (record->state != MSK_DOWN_RECOVERING && record->need != MSK_NEED_RESTART_AFTER_CRASH) {
@@ -152,7 +148,7 @@ store_fate(MskRecordChange *change, void *data)
         return false; /* it has been started on its own host since the move failed */
     }
     if (!msk_down_was_lost_with_host(record) || record->state == MSK_DOWN_HOST_STOPPING) {
-        msk_instance_record_note(record, &notice, change->now);
+        msk_note_from_engine(record, MSK_NOTICE_LEFT_BEHIND, fate->failed_at, change->now);
     }
     if ((record->state == MSK_DOWN_WAITING || record->state == MSK_DOWN_STORAGE_FAILED) &&
         row->status == MSK_MOVE_FAILED) {

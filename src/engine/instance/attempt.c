@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "base/number.h"
 #include "engine/core/hooks.h"
-#include "store/records/instance_records.h"
+#include "engine/core/records.h"
 
 #define POLL_FRACTION 16 /* the end of an operation is noticed this part of its duration late */
 
@@ -28,6 +28,7 @@ void
 msk_attempt_clear(MskAttempt *self)
 {
     g_clear_pointer(&self->server, msk_server_free);
+    g_clear_pointer(&self->record, msk_instance_record_free);
     g_clear_error(&self->observation.error);
     g_clear_pointer(&self->failure, g_free);
 }
@@ -224,6 +225,7 @@ msk_attempt_act(MskAttempt *self, MskActKind kind, bool has_intent, MskComputeCa
     MskAct act = act_of(self, kind);
 
     act.restart = has_intent ? &self->state : NULL;
+    act.run = self->record != NULL ? self->record->run.number : 0;
     act.until_us = self->valid_until_us;
     self->valid_until_us = 0;
     self->polled_since_us = msk_now_us();
@@ -264,194 +266,74 @@ is_enabled(const MskAttempt *self)
             msk_is_true(g_hash_table_lookup(self->server->metadata, settings->ha_enabled_key)));
 }
 
-/* The guest that hung is gone if its host has died since this attempt began.
- * Returns: false when the recovery was stopped. */
-static bool
-note_lost_guest(MskAttempt *self)
-{
-    g_autoptr(MskInstanceRecord) record = NULL;
-
-    if (self->facts.incident != MSK_INCIDENT_IMPAIRED || self->facts.superseded) {
-        return true;
-    }
-    if (!msk_recovery_read_instance(self->recovery, NULL, self->uuid, &record)) {
-        return false;
-    }
-    self->facts.superseded =
-        msk_down_was_lost_with_host(record) && !msk_down_awaits_shutdown(record);
-    return true;
-}
-
 static MskObserved
 observe(MskAttempt *self)
 {
-    self->facts.age_us = ABS(g_get_real_time() - self->facts.failed_at.wall_us);
+    self->facts.age_us = ABS(g_get_real_time() - self->facts.record->failed_at.wall_us);
     MskInstanceQuery query = {
         .server = self->server,
         .believed_before_us = msk_restart_believed_before(&self->facts),
         .stopped_by_recovery = self->state.own_stop != MSK_OWN_STOP_NONE,
-        .started_by_recovery = self->n_starts > 0,
+        .started_by_recovery = self->recovery->n_starts > 0,
     };
 
     return self->backend->observe(self->recovery, &query, &self->observation);
 }
 
-/* Whether the stop in @record was certainly known by the time of the failure. A retry renews
- * reported_at, and a stop does not renew the time of a give-up. @record: (nullable) */
+/* The instance has left the host that reported it, so what the monitor of its present host says is
+ * newer. Returns: false when the recovery has ended, or was stopped. */
 static bool
-was_stopped_before_failure(const MskAttempt *self, const MskInstanceRecord *record)
-{
-    const MskInstanceRecord *own = self->recovery->instance;
-
-    if (!self->facts.clocks_agree || record == NULL || record->state != MSK_AT_REST) {
-        return false;
-    }
-    if (record->is_given_up) {
-        return record->stopped_at.wall_us < self->facts.failed_at.wall_us;
-    }
-    return msk_is_later(own->reported_at, record->since) &&
-           msk_age_us(msk_instance_failed_at(own), record->since) < MSK_SYNCED_SKEW_US;
-}
-
-/* Whether a monitor has seen an orderly stop since the failure. On another host than the one that
- * reported the failure the instance may not have failed at all, so any stop since it came there
- * counts. @record: (nullable) @started_us: when the instance last got a new QEMU process. */
-static bool
-shows_shutdown(const MskAttempt *self, const MskInstanceRecord *record, bool is_elsewhere,
-               int64_t started_us)
-{
-    /* The failure is dated by the clock of another host than such a stop. In doubt the stop counts,
-     * unless the instance has arrived in error, and so has not run there. */
-    bool is_in_error = self->server != NULL && self->server->vm_state == MSK_VM_ERROR;
-    int64_t failed_us =
-        self->facts.failed_at.wall_us + (is_in_error ? 1 : -1) * MSK_CLOCK_SKEW_US / 2;
-    int64_t since_us = is_elsewhere
-                           ? MIN(MAX(self->shutdown_after_us, failed_us), started_us)
-                           : MAX(self->shutdown_after_us,
-                                 self->facts.clocks_agree ? started_us - MSK_CLOCK_SKEW_US : 0);
-
-    /* A reboot begins with a stop, and a process that was paused after it has not shut down. */
-    if (self->server != NULL && msk_server_is_paused_by_qemu(self->server) &&
-        started_us > self->facts.failed_at.wall_us) {
-        since_us = MAX(since_us, started_us + MSK_CLOCK_SKEW_US);
-    }
-    const MskInstanceRecord *own = self->recovery->instance;
-    /* The clocks of the two hosts may differ, so compare when their notifications arrived. */
-    bool has_arrived_later =
-        is_elsewhere && self->n_starts == 0 && record != NULL && record->state == MSK_AT_REST &&
-        msk_is_later(record->since, msk_later_of(own->reported_at, own->started_at));
-    bool is_of_earlier_stay = is_elsewhere &&
-                              started_us > self->facts.failed_at.wall_us + MSK_SYNCED_SKEW_US &&
-                              was_stopped_before_failure(self, record);
-
-    return record != NULL && !is_of_earlier_stay &&
-           record->stopped_at.wall_us > (has_arrived_later ? 0 : MAX(since_us, 0));
-}
-
-/* @host: NULL for the one that has reported the failure. */
-static bool
-read_shutdown_on(MskAttempt *self, const char *host)
-{
-    g_autoptr(MskInstanceRecord) record = NULL;
-
-    if (!msk_recovery_read_instance(self->recovery, host, self->uuid, &record)) {
-        return false;
-    }
-    self->facts.shut_down =
-        shows_shutdown(self, record, host != NULL, self->observation.started_us);
-    return true;
-}
-
-/* It may have been moved or rebuilt after its guest had shut down, on whichever host that was. */
-static bool
-read_earlier_shutdown(MskAttempt *self)
-{
-    g_autoptr(GPtrArray) records = NULL;
-
-    if (MSK_RECOVERY_STORE(self->recovery, msk_store_records_of_instance, self->uuid, &records) !=
-        MSK_STORE_DONE) {
-        return false;
-    }
-    for (unsigned i = 0; i < records->len && !self->facts.shut_down; i++) {
-        const MskInstanceRecord *record = g_ptr_array_index(records, i);
-
-        self->facts.shut_down = shows_shutdown(
-            self, record, !g_str_equal(record->host_uuid, self->recovery->host->uuid),
-            self->observation.ran_from_us);
-    }
-    return true;
-}
-
-static bool
-was_started_since_failure(const MskAttempt *self)
-{
-    int64_t skew_us = self->facts.clocks_agree ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US;
-
-    return self->observation.booted_us >= self->facts.failed_at.wall_us + skew_us;
-}
-
-/* A program before the stop may stop the guest that hangs, but not one that was started later. */
-static bool
-may_be_stopped_by_hook(const MskAttempt *self)
-{
-    return self->facts.incident == MSK_INCIDENT_IMPAIRED && !was_started_since_failure(self) &&
-           msk_hooks_have_begun(self->recovery, MSK_TASK_STOP);
-}
-
-static bool
-read_shutdown(MskAttempt *self, MskObserved observed)
-{
-    bool is_untouched =
-        observed == MSK_OBSERVED_AS_NOTIFIED && self->state.own_stop == MSK_OWN_STOP_NONE;
-
-    self->facts.shut_down = false;
-    if (self->shutdown_after_us == INT64_MAX && was_started_since_failure(self)) {
-        self->shutdown_after_us = 0; /* the stop that the flow expects was of the guest before */
-    }
-    if ((observed != MSK_OBSERVED_FAILED_OR_SHUT_DOWN && !is_untouched) ||
-        self->shutdown_after_us == INT64_MAX || may_be_stopped_by_hook(self)) {
-        return true;
-    }
-    if (self->observation.has_stayed_off && self->state.own_stop == MSK_OWN_STOP_NONE &&
-        !read_earlier_shutdown(self)) {
-        return false;
-    }
-    if (self->facts.shut_down) {
-        return true;
-    }
-    if (!self->observation.is_elsewhere) {
-        return read_shutdown_on(self, NULL);
-    }
-    return read_shutdown_on(self, self->server->host) &&
-           (self->facts.shut_down || self->server->hypervisor == NULL ||
-            read_shutdown_on(self, self->server->hypervisor));
-}
-
-/* A late notification can come from a host that the instance has left. The record of its present
- * host then takes care of it. Returns: false when the recovery has ended, or was stopped. */
-static bool
-check_storage_elsewhere(MskAttempt *self)
+follow_to_other_host(MskAttempt *self)
 {
     g_autoptr(MskInstanceRecord) there = NULL;
 
-    if (!self->observation.is_elsewhere || self->server == NULL || self->server->host == NULL) {
-        return true;
-    }
-    if (!msk_recovery_read_instance(self->recovery, self->server->host, self->uuid, &there)) {
+    if (!msk_recovery_read_instance(self->recovery, self->server->host, self->uuid, &there) ||
+        (there == NULL && self->server->hypervisor != NULL &&
+         !msk_recovery_read_instance(self->recovery, self->server->hypervisor, self->uuid,
+                                     &there))) {
         return false;
     }
+    if (there == NULL) {
+        return true;
+    }
     /* A give-up has closed its record there. If it is still paused, it has not crashed. */
-    bool is_left_paused =
-        there != NULL && there->is_given_up && msk_server_is_paused_by_qemu(self->server);
-
-    if (is_left_paused ||
-        (there != NULL && (there->state == MSK_DOWN_STORAGE_FAILED ||
-                           (there->state != MSK_AT_REST && there->need == MSK_NEED_RESUME)))) {
+    if ((there->is_given_up && msk_server_is_paused_by_qemu(self->server)) ||
+        there->state == MSK_DOWN_STORAGE_FAILED ||
+        (there->state != MSK_AT_REST && there->need == MSK_NEED_RESUME)) {
         msk_attempt_skip(self, MSK_OUTAGE_DROPPED,
                          "it is on another host now, and waits there for its storage");
         return false;
     }
+    /* A run that was migrated away from there is of an earlier stay. */
+    if (there->run.state != MSK_RUN_UNKNOWN && there->run.state != MSK_RUN_MIGRATED) {
+        self->record->run = there->run;
+    }
     return true;
+}
+
+/* Reads what the monitors have said by now. Returns: false when the recovery has ended, or was
+ * stopped. */
+static bool
+read_last_run(MskAttempt *self)
+{
+    MskRecovery *recovery = self->recovery;
+    MskInstanceRecord *record = NULL;
+
+    if (!msk_recovery_read_instance(recovery, NULL, self->uuid, &record)) {
+        return false;
+    }
+    msk_instance_record_free(self->record);
+    self->facts.record = self->record = record;
+    record->restart = self->state;
+    /* In a flow with hooks, or without the stop task, a hook may stop the guest that hangs. */
+    if (self->facts.incident == MSK_INCIDENT_IMPAIRED && record->run.state == MSK_RUN_STOPPED &&
+        record->run.number == record->failed_run &&
+        (msk_hooks_have_begun(recovery, MSK_TASK_STOP) ||
+         !msk_recovery_flow_has(recovery->tasks, MSK_TASK_STOP))) {
+        record->run.state = MSK_RUN_OUTDATED;
+    }
+    return !self->observation.is_elsewhere || self->server == NULL || self->server->host == NULL ||
+           follow_to_other_host(self);
 }
 
 /* Returns: false when the recovery has ended, or was stopped. */
@@ -471,7 +353,7 @@ wait_for_change(MskAttempt *self, MskObserved observed)
 }
 
 static MskVerdict
-conclude(MskAttempt *self, MskObserved observed, MskRestart decision)
+conclude(MskAttempt *self, MskObserved observed, MskRestart decision, const char *reason)
 {
     switch (decision) {
     case MSK_RESTART:
@@ -488,7 +370,10 @@ conclude(MskAttempt *self, MskObserved observed, MskRestart decision)
                          self->observation.why);
         break;
     case MSK_RESTART_STOPPED:
-        msk_attempt_skip(self, MSK_OUTAGE_DROPPED, "it was stopped on purpose");
+        msk_attempt_skip(self, MSK_OUTAGE_DROPPED, reason);
+        break;
+    case MSK_RESTART_UNDECIDED:
+        msk_attempt_skip(self, MSK_OUTAGE_UNDECIDED, reason);
         break;
     case MSK_RESTART_PAUSED:
         ignore(self);
@@ -518,7 +403,7 @@ msk_attempt_decide(MskAttempt *self)
         return self->verdict;
     }
     for (;;) {
-        if (!msk_recovery_wait_for_lease(self->recovery) || !note_lost_guest(self)) {
+        if (!msk_recovery_wait_for_lease(self->recovery)) {
             return MSK_VERDICT_ENDED;
         }
         int64_t asked_us = msk_now_us();
@@ -533,21 +418,25 @@ msk_attempt_decide(MskAttempt *self)
         if (self->observation.error != NULL) {
             msk_attempt_note_failure(self, self->observation.error);
         }
-        if (!read_shutdown(self, observed) || !check_storage_elsewhere(self)) {
+        if (!read_last_run(self)) {
             return MSK_VERDICT_ENDED;
+        }
+        if (observed == MSK_OBSERVED_AS_NOTIFIED && !msk_is_failed_run_last(self->record)) {
+            continue; /* that run has ended meanwhile, so the hypervisor has to decide */
         }
         /* The time of a query does not count: a libvirtd that stalls notices nothing meanwhile. */
         self->facts.steady_us = observed == previous && answered_us != 0
                                     ? self->facts.steady_us + asked_us - answered_us
                                     : 0;
         answered_us = msk_now_us();
-        MskRestart decision = msk_restart_decide(observed, &self->facts);
+        MskShouldRun should = msk_should_run(self->record, &self->observation.facts);
+        MskRestart decision = msk_restart_decide(observed, should.verdict, &self->facts);
 
         if (decision != MSK_RESTART_WAIT) {
             self->valid_until_us =
                 MAX(asked_us + MSK_DECISION_LIFETIME_US,
                     self->observation.answered_us + MSK_SLOW_DECISION_LIFETIME_US);
-            self->verdict = conclude(self, observed, decision);
+            self->verdict = conclude(self, observed, decision, should.reason);
             return self->verdict;
         }
         if (observed == MSK_OBSERVED_UNVERIFIED && previous != observed) {

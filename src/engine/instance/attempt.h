@@ -30,14 +30,11 @@ typedef struct {
     const char *uuid;
     MskInstanceState state;
     MskRestartFacts facts;
-    /* An orderly stop counts after this: 0, or the last start by the wall clock. INT64_MAX while
-     * the operator's programs are expected to stop the instance. */
-    int64_t shutdown_after_us;
-    unsigned n_restarts; /* in a row, by earlier recoveries */
-    unsigned n_starts;   /* by this attempt */
+    bool was_resumed; /* an unpause was requested */
 
     /* The last decision. */
-    MskServer *server; /* (nullable) */
+    MskServer *server;         /* (nullable) */
+    MskInstanceRecord *record; /* (nullable) with the last run on the host where it is now */
     MskObservation observation;
     MskVerdict verdict;
     int64_t valid_until_us; /* 0 once anything has happened that could change it */

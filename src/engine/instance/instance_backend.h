@@ -11,16 +11,15 @@
 #include "compute/server.h"
 #include "engine/core/context.h"
 #include "engine/core/permit.h"
+#include "engine/core/should_run.h"
 
 typedef enum {
-    /* The instance is not well. */
-    MSK_OBSERVED_AS_NOTIFIED,         /* it has the QEMU process that was notified */
-    MSK_OBSERVED_FAILED,              /* it crashed or was halted, or the recovery stopped it */
-    MSK_OBSERVED_FAILED_OR_SHUT_DOWN, /* only a monitor knows whether the guest powered off */
+    /* With these two, MskObservation.facts say whether it should run. */
+    MSK_OBSERVED_AS_NOTIFIED, /* it has the QEMU process that was notified */
+    MSK_OBSERVED_OFF,         /* or halted, or its owner has asked for that */
 
     /* The instance needs no restart. */
-    MSK_OBSERVED_RUNNING, /* according to the hypervisor */
-    MSK_OBSERVED_STOPPED_BY_OWNER,
+    MSK_OBSERVED_RUNNING,         /* according to the hypervisor */
     MSK_OBSERVED_PAUSED_BY_OWNER, /* or suspended, rescued or shelved */
     MSK_OBSERVED_MOVED, /* another host, the recovery of its host, or its owner is responsible */
     MSK_OBSERVED_DELETED,
@@ -48,13 +47,10 @@ typedef struct {
     GError *error;   /* of UNVERIFIED, UNKNOWN and FORBIDDEN; BUSY may have one */
     const char *start_obstacle; /* (static) (nullable) why a start is expected to fail */
     unsigned retry_after_s;
+    MskBackendFacts facts;
     bool is_elsewhere;    /* on another host than the one that sent the notification */
     bool request_failed;  /* Nova accepted the last stop or start, and then dropped it */
     int64_t answered_us;  /* when the last answer from Nova or libvirt came, on msk_now_us() */
-    int64_t started_us;   /* when it was last started or moved, by Nova's clock; 0: not known */
-    int64_t booted_us;    /* the same for starts alone, as a guest outlasts a move or a snapshot */
-    bool has_stayed_off;  /* it was rebuilt or moved while it was off, and not started */
-    int64_t ran_from_us;  /* with has_stayed_off: its last start or move before that */
     int64_t heartbeat_us; /* the last one of a nova-compute that did not answer; 0: it answered */
 } MskObservation;
 
@@ -88,11 +84,8 @@ typedef struct MskInstanceBackend {
     bool (*is_running)(const MskRecoveryContext *context, const char *uuid);
     /** refuses_start: (nullable) whether it is certain that @server could not be started again. */
     bool (*refuses_start)(const MskServer *server);
-    /** has_owners_stop: (nullable) for one that is off, and that no monitor has seen stop.
-     *  Returns: false also if that is not known. */
-    bool (*has_owners_stop)(const MskRecoveryContext *context, const char *uuid);
-    /** has_run_since: (nullable) where a record can still show the state from before a failure.
-     *  Returns: false if that is not known. */
-    bool (*has_run_since)(const MskRecoveryContext *context, const char *uuid, MskWallTime since,
-                          bool *ret);
+    /** read_facts: Blocks. For an instance that waits. @server: its record, just read.
+     *  Returns: false if they cannot be read now. */
+    bool (*read_facts)(const MskRecoveryContext *context, const MskInstanceRecord *record,
+                       const MskServer *server, MskBackendFacts *ret);
 } MskInstanceBackend;

@@ -6,11 +6,6 @@
 #include "engine/instance/attempt.h"
 #include "store/records/claims.h"
 
-#define LOG_NAME "masakari.engine.manager"
-#include "base/log.h"
-
-#define MAX_STARTS 8u /* in one attempt; then other notifications of the instance get a turn */
-
 /* What became of the last request of a phase. */
 typedef enum {
     REQUEST_NONE,
@@ -114,6 +109,7 @@ request_stop(MskAttempt *self)
     }
     if (result == MSK_ACT_SENT) {
         self->state.own_stop = MAX(before, MSK_OWN_STOP_REQUESTED);
+        self->state.stopped_run = self->record->run.number;
         result = msk_attempt_act(self, MSK_ACT_STOP, true, &call, &error);
     }
     if (result != MSK_ACT_FAILED) {
@@ -137,13 +133,7 @@ request_start(MskAttempt *self)
     MskActResult result = msk_attempt_act(self, MSK_ACT_START, true, &call, &error);
 
     if (result == MSK_ACT_SENT) {
-        self->n_starts++;
-        /* Without a stop by this recovery, the monitor's own clock orders the next one. */
-        self->shutdown_after_us = self->state.own_stop == MSK_OWN_STOP_NONE &&
-                                          self->shutdown_after_us != INT64_MAX &&
-                                          self->facts.incident == MSK_INCIDENT_DOWN
-                                      ? self->facts.failed_at.wall_us
-                                      : g_get_real_time();
+        self->recovery->n_starts++;
     } else if (result != MSK_ACT_FAILED) {
         return REQUEST_FINAL;
     }
@@ -160,7 +150,7 @@ end_start_task(MskAttempt *self)
         return MSK_PHASE_CONFIRM;
     }
     /* The next stop is the owner's, also for a later attempt. */
-    self->state = (MskInstanceState){MSK_PHASE_CONFIRM, MSK_OWN_STOP_NONE};
+    self->state = (MskInstanceState){.phase = MSK_PHASE_CONFIRM};
     return save_state(self) ? MSK_PHASE_CONFIRM : MSK_PHASE_ENDED;
 }
 
@@ -203,20 +193,6 @@ continue_stop(MskAttempt *self, Request last)
     return request_stop(self);
 }
 
-/* A guest that hung may have been restarted meanwhile, and no hypervisor can tell that. */
-static bool
-run_hooks_before_stop(MskAttempt *self)
-{
-    g_autoptr(MskInstanceRecord) record = NULL;
-
-    if (!msk_attempt_run_hooks(self, MSK_TASK_STOP) ||
-        !msk_recovery_read_instance(self->recovery, NULL, self->uuid, &record)) {
-        return false;
-    }
-    self->facts.superseded = self->facts.superseded || (record != NULL && record->is_superseded);
-    return true;
-}
-
 static MskInstancePhase
 stop_instance(MskAttempt *self)
 {
@@ -227,14 +203,8 @@ stop_instance(MskAttempt *self)
         if (verdict != MSK_VERDICT_RESTART) {
             return verdict == MSK_VERDICT_RUNNING ? end_start_task(self) : MSK_PHASE_ENDED;
         }
-        bool has_hooks = msk_hooks_due(self->recovery, MSK_TASK_STOP);
-
-        if (self->facts.incident == MSK_INCIDENT_IMPAIRED &&
-            (has_hooks || !has_task(self, MSK_TASK_STOP))) {
-            self->shutdown_after_us = INT64_MAX;
-        }
-        if (has_hooks) {
-            return run_hooks_before_stop(self) ? MSK_PHASE_STOP : MSK_PHASE_ENDED;
+        if (msk_hooks_due(self->recovery, MSK_TASK_STOP)) {
+            return msk_attempt_run_hooks(self, MSK_TASK_STOP) ? MSK_PHASE_STOP : MSK_PHASE_ENDED;
         }
         if (is_off(self->server)) {
             msk_recovery_event(self->recovery, MSK_EVENT_STOPPED, NULL);
@@ -245,20 +215,25 @@ stop_instance(MskAttempt *self)
     return MSK_PHASE_ENDED;
 }
 
+/* The record waits out the pause, and this attempt ends, because a notification that is running
+ * would block every change to its segment. Returns: whether it has ended. */
 static bool
-pause_in_crash_loop(MskAttempt *self)
+postpone_in_crash_loop(MskAttempt *self)
 {
-    unsigned n_restarts = self->n_restarts + self->n_starts;
-    int64_t pause_us = msk_restart_pause_us(n_restarts);
+    MskRecovery *recovery = self->recovery;
+    const MskInstanceRecord *record = recovery->instance;
+    unsigned n_restarts = record->n_restarts + recovery->n_starts;
+    bool has_waited = recovery->n_starts == 0 && record->attempts.n_failed > 0;
 
-    if (pause_us == 0) {
-        return true;
+    recovery->postponed_us = has_waited ? 0 : msk_restart_pause_us(n_restarts);
+    if (recovery->postponed_us == 0) {
+        return false;
     }
-    log_info("Notification %s: instance %s died %u times shortly after it was started, waiting "
-             "%.0f s before the next start",
-             self->recovery->claim->notification->uuid, self->uuid, n_restarts,
-             (double) pause_us / G_USEC_PER_SEC);
-    return msk_attempt_pause(self, pause_us);
+    return !msk_recovery_end(
+        recovery, MSK_NOTIFICATION_IGNORED, false, "the instance is in a crash loop",
+        g_strdup_printf("Instance '%s' died %u times shortly after it was started; waiting %.0f s "
+                        "before the next start.",
+                        self->uuid, n_restarts, (double) recovery->postponed_us / G_USEC_PER_SEC));
 }
 
 /* The next step for an instance that is to be started, and is still off. */
@@ -270,7 +245,7 @@ continue_start(MskAttempt *self, Request last)
         return REQUEST_FINAL;
     }
     if (last == REQUEST_ACCEPTED) {
-        self->n_starts--; /* no QEMU process was started, so this is no crash loop */
+        self->recovery->n_starts--; /* no QEMU process was started, so this is no crash loop */
         return take_as_dropped(self, "start");
     }
     return request_start(self);
@@ -289,12 +264,8 @@ start_instance(MskAttempt *self)
         msk_attempt_finish(self, "the instance is off, and the flow does not start it");
         return MSK_PHASE_ENDED;
     }
-    if (self->n_starts == MAX_STARTS) {
-        msk_attempt_fail_phase(self, MSK_RETRY_UNTIL_DONE);
-        return MSK_PHASE_ENDED;
-    }
     self->facts.restarting = true;
-    if (!pause_in_crash_loop(self)) {
+    if (postpone_in_crash_loop(self)) {
         return MSK_PHASE_ENDED;
     }
     msk_attempt_event(self, MSK_EVENT_STARTING, NULL);
@@ -365,7 +336,7 @@ begin(MskAttempt *self)
         return false;
     }
     /* Whatever was done before, the recovery begins by observing the instance. */
-    self->state = (MskInstanceState){MSK_PHASE_STOP, saved.own_stop};
+    self->state = (MskInstanceState){MSK_PHASE_STOP, saved.own_stop, saved.stopped_run};
     if (claim->taken_over && saved.phase == MSK_PHASE_STOP && saved.own_stop != MSK_OWN_STOP_NONE) {
         self->state.own_stop = MSK_OWN_STOP_UNANSWERED; /* the other engine's may be on its way */
         if (!msk_attempt_pause(self, MSK_SETTLE_US)) {
@@ -373,11 +344,8 @@ begin(MskAttempt *self)
         }
     }
     self->facts = (MskRestartFacts){.incident = self->recovery->incident,
-                                    .failed_at = record->failed_at,
-                                    .clocks_agree = record->clocks_agree,
-                                    .superseded = record->is_superseded,
+                                    .record = record,
                                     .restarting = saved.phase != MSK_PHASE_STOP};
-    self->n_restarts = record->n_restarts;
     return true;
 }
 

@@ -22,7 +22,7 @@ request(MskAttempt *self, bool paused, bool *ret_accepted)
     if (result == MSK_ACT_FAILED) {
         msk_attempt_note_failure(self, error);
     }
-    self->n_starts += paused ? 0 : 1;
+    self->was_resumed = self->was_resumed || !paused;
     /* A pause that is still on its way would follow the unpause. */
     if (paused && call.effect_unknown && !msk_attempt_pause(self, MSK_SETTLE_US)) {
         return false;
@@ -50,7 +50,7 @@ next_step(MskAttempt *self)
 static void
 finish(MskAttempt *self, MskResumeStep step)
 {
-    bool was_resumed = step == MSK_RESUME_DONE && self->n_starts > 0;
+    bool was_resumed = step == MSK_RESUME_DONE && self->was_resumed;
 
     msk_attempt_event(self, was_resumed ? MSK_EVENT_UNPAUSED : MSK_EVENT_SKIPPED,
                       "it is not paused by an I/O error");
@@ -92,22 +92,15 @@ msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backen
     if (self.server->vm_state == MSK_VM_ERROR) {
         return backend->resume_step(recovery, self.server, &self.observation) == MSK_RESUME_UNPAUSE;
     }
-    /* Nova's power state is that of the crashed process if there was no start since. */
+    /* Nova's power state may be that of the process that has failed, and not of a later one. */
     const MskInstanceQuery query = {.server = self.server, .stopped_by_recovery = is_own_pause};
     MskObserved observed = backend->observe(recovery, &query, &self.observation);
-    bool was_started_before =
-        recovery->instance->clocks_agree &&
-        self.observation.started_us < recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;
-    bool was_stopped_since =
-        recovery->instance->stopped_at.wall_us > self.observation.started_us + MSK_CLOCK_SKEW_US;
+    bool has_ended = recovery->instance->run.state == MSK_RUN_CRASHED ||
+                     recovery->instance->run.state == MSK_RUN_STOPPED;
 
     /* If the hypervisor does not answer, the resume waits for it. */
-    bool may_be_paused = observed == MSK_OBSERVED_FAILED_OR_SHUT_DOWN ||
-                         observed == MSK_OBSERVED_UNKNOWN ||
-                         (observed == MSK_OBSERVED_FAILED && is_own_pause);
-
-    return may_be_paused && !self.observation.is_elsewhere && !was_started_before &&
-           !was_stopped_since;
+    return (observed == MSK_OBSERVED_OFF || observed == MSK_OBSERVED_UNKNOWN) &&
+           !self.observation.is_elsewhere && !has_ended;
 }
 
 bool
@@ -125,13 +118,8 @@ msk_resume_instance(MskRecovery *recovery, const MskInstanceBackend *backend)
         /* Nova has accepted a pause, and nova-compute has found no process for it. */
         bool is_off = step == MSK_RESUME_NOT_PAUSED || (step == MSK_RESUME_PAUSE && was_accepted);
 
-        if (is_off && self.n_starts == 0 && recovery->instance->need != MSK_NEED_RESUME) {
-            if (!was_accepted || recovery->instance->stopped_at.wall_us == 0) {
-                return false;
-            }
-            /* Its monitor has seen that process end in good order, and Nova is about to. */
-            step = step == MSK_RESUME_PAUSE && !msk_attempt_is_late(&self) ? MSK_RESUME_WAIT
-                                                                           : MSK_RESUME_NOT_PAUSED;
+        if (is_off && !self.was_resumed && recovery->instance->need != MSK_NEED_RESUME) {
+            return false;
         }
         if (step == MSK_RESUME_DONE || step == MSK_RESUME_NOT_PAUSED) {
             finish(&self, step);

@@ -338,7 +338,7 @@ msk_watch_instances(MskJobs *jobs, const MskHostOverview *overview)
             start_job(jobs, overview, host->host_uuid, false);
         }
         if (n_waiting + host->counts[MSK_DOWN_HOST_STOPPING] +
-                host->counts[MSK_DOWN_STORAGE_FAILED] >
+                host->counts[MSK_DOWN_STORAGE_FAILED] + host->counts[MSK_DOWN_UNDECIDED] >
             0) {
             start_job(jobs, overview, host->host_uuid, true);
         }

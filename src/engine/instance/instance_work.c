@@ -116,12 +116,11 @@ msk_work_on_instance(MskRecovery *recovery)
     recovery->is_attempt = true;
     const MskInstanceBackend *backend = recovery->context->instance_backend;
     const MskInstanceRecord *own = recovery->instance;
-    /* The QEMU process that has failed is gone, and a later one may have been paused. */
-    bool has_process_ended = own->need == MSK_NEED_RESTART_AFTER_CRASH ||
-                             own->need >= MSK_NEED_START_AFTER_BOOT ||
-                             (own->need == MSK_NEED_RESTART_AFTER_ERRORS && own->is_superseded);
-    bool has_waited = own->turn_at.us == own->since.us || own->attempts.n_failed > 0 ||
-                      !own->clocks_agree; /* or its notification has */
+    /* After a failure that has ended its process, the owner may have started a later one, which
+     * the storage has paused. That takes time, so a prompt restart does not check for it. */
+    bool has_process_ended =
+        own->need > MSK_NEED_RESTART_AFTER_HANG && !msk_is_failed_run_last(own);
+    bool has_waited = own->turn_at.us == own->since.us || own->attempts.n_failed > 0;
     bool is_untouched = own->attempts.n_failed == 0 || own->restart.own_stop == MSK_OWN_STOP_NONE;
     bool is_paused =
         own->need == MSK_NEED_RESUME || (has_process_ended && has_waited && is_untouched &&
@@ -141,30 +140,29 @@ msk_end_instance_attempt(MskRecordChange *change, void *data)
     const MskInstanceRecord *before = recovery->instance;
     bool is_own = g_strcmp0(record->notification_uuid, recovery->ref.notification_uuid) == 0;
     bool has_turn = record->state == MSK_DOWN_RECOVERING;
-    bool has_started = msk_is_later(record->started_at, before->started_at);
-    bool is_done = recovery->held_for == NULL && (recovery->status == MSK_NOTIFICATION_FINISHED ||
-                                                  recovery->status == MSK_NOTIFICATION_IGNORED);
-    bool is_answered = record->reported_at.us == before->reported_at.us ||
-                       (has_turn && has_started && record->is_superseded);
+    bool is_done = recovery->held_for == NULL && recovery->postponed_us == 0 &&
+                   (recovery->status == MSK_NOTIFICATION_FINISHED ||
+                    recovery->status == MSK_NOTIFICATION_IGNORED);
+    bool is_answered = record->reported_at.us == before->reported_at.us;
 
     recovery->next_attempt = (MskWallTime){0};
     if (record->state == MSK_AT_REST) {
         return false;
     }
+    record->n_restarts += recovery->n_starts;
     if (is_done) {
         record->restart = (MskInstanceState){0};
-        record->n_restarts += has_started ? 1 : 0;
     }
     if (is_done && is_answered && !has_turn) {
         record->need = MSK_NEED_RESUME; /* its storage has failed meanwhile */
     }
-    /* A later notification has the next turn. Whatever the clocks say, this attempt may have dealt
-     * with its crash, so the hypervisor has to confirm that. */
     if (!is_own) {
-        record->is_superseded |= is_done && record->need == MSK_NEED_RESTART_AFTER_CRASH;
-        return true;
+        return true; /* a later notification has the next turn */
     }
-    if (is_done && is_answered && has_turn) {
+    if (is_done && is_answered && has_turn && recovery->outage_end.result == MSK_OUTAGE_UNDECIDED) {
+        g_clear_pointer(&record->notification_uuid, g_free);
+        msk_instance_record_enter(record, MSK_DOWN_UNDECIDED, NULL, change->now);
+    } else if (is_done && is_answered && has_turn) {
         change->outage_end = recovery->outage_end;
         msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
     } else if (is_done) {
@@ -174,6 +172,9 @@ msk_end_instance_attempt(MskRecordChange *change, void *data)
         msk_attempts_note_end(&record->attempts, recovery, change->now);
         if (record->reported_at.us != before->reported_at.us) {
             record->attempts.next = (MskRecordTime){0};
+        }
+        if (recovery->postponed_us != 0) {
+            record->attempts.next = msk_time_add(change->now, recovery->postponed_us);
         }
         /* The next step does not know the wishes for the host to which it has gone. */
         if (recovery->held_for != NULL && record->has_left) {

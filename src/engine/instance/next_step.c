@@ -115,8 +115,8 @@ step_by_placement(const MskInstanceFacts *facts)
     case MSK_PLACED_ELSEWHERE:
     case MSK_PLACED_LEFT:
         /* The inventory ends this wait: it moves the placement here, or leaves a tombstone. */
-        if (waits_for_start && record->ran_until_boot && facts->placement.may_have_come &&
-            facts->where != MSK_WHERE_GONE) {
+        if (waits_for_start && record->run.state == MSK_RUN_HOST_DOWN &&
+            facts->placement.may_have_come && facts->where != MSK_WHERE_GONE) {
             return step(MSK_INSTANCE_WAIT, "it ran here until the boot, but was last seen on "
                                            "another host, which was not read since");
         }
@@ -262,7 +262,7 @@ msk_instance_next_step(const MskInstanceFacts *facts)
     }
     next = step_by_whereabouts(facts);
     if (next.action != MSK_INSTANCE_WAIT || next.reason != NULL ||
-        record->state == MSK_DOWN_STORAGE_FAILED) {
+        record->state == MSK_DOWN_STORAGE_FAILED || record->state == MSK_DOWN_UNDECIDED) {
         return next;
     }
     return record->state == MSK_DOWN_HOST_STOPPING ? step_host_stopping(facts)

@@ -4,18 +4,19 @@
 int64_t
 msk_restart_believed_before(const MskRestartFacts *facts)
 {
-    int64_t failed_us = facts->failed_at.wall_us;
+    int64_t failed_us = facts->record->failed_at.wall_us;
 
-    if (facts->superseded || facts->restarting || facts->incident == MSK_INCIDENT_HOST_BOOTED) {
+    if (!msk_is_failed_run_last(facts->record) || facts->restarting ||
+        facts->incident == MSK_INCIDENT_HOST_BOOTED) {
         return 0;
     }
-    /* The hypervisor can answer for a crash, so any doubt is left to it. */
+    /* The hypervisor can confirm a crash, so a wrong clock costs only that query. */
     if (facts->incident == MSK_INCIDENT_DOWN) {
         return facts->age_us <= MSK_CLOCK_SKEW_US ? failed_us - MSK_CLOCK_SKEW_US : 0;
     }
-    /* A guest that hangs is running for the hypervisor. Only the clocks can tell whether it is
-     * still the same guest, so they are trusted as far as possible. */
-    return failed_us - (facts->clocks_agree ? MSK_SYNCED_SKEW_US : MSK_CLOCK_SKEW_US);
+    /* For the hypervisor a guest that hangs is running. A numbered run is doubted only if Nova has
+     * started the instance much later, and so its monitor has missed that. */
+    return failed_us + (facts->record->failed_run != 0 ? MSK_CLOCK_SKEW_US : -MSK_SYNCED_SKEW_US);
 }
 
 /* Whether the QEMU process may have ended without libvirt having noticed it yet. */
@@ -27,21 +28,19 @@ may_be_stale(const MskRestartFacts *facts)
 }
 
 MskRestart
-msk_restart_decide(MskObserved observed, const MskRestartFacts *facts)
+msk_restart_decide(MskObserved observed, MskShould should, const MskRestartFacts *facts)
 {
     switch (observed) {
-    case MSK_OBSERVED_FAILED:
-        return MSK_RESTART;
     case MSK_OBSERVED_AS_NOTIFIED:
-    case MSK_OBSERVED_FAILED_OR_SHUT_DOWN:
-        return facts->shut_down ? MSK_RESTART_STOPPED : MSK_RESTART;
+    case MSK_OBSERVED_OFF:
+        return should == MSK_SHOULD_RUN        ? MSK_RESTART
+               : should == MSK_SHOULD_STAY_OFF ? MSK_RESTART_STOPPED
+                                               : MSK_RESTART_UNDECIDED;
     case MSK_OBSERVED_RUNNING:
         if (facts->restarting) {
             return MSK_RESTART_DONE;
         }
         return may_be_stale(facts) ? MSK_RESTART_WAIT : MSK_RESTART_NOT_NEEDED;
-    case MSK_OBSERVED_STOPPED_BY_OWNER:
-        return MSK_RESTART_STOPPED;
     case MSK_OBSERVED_PAUSED_BY_OWNER:
         return may_be_stale(facts) ? MSK_RESTART_WAIT : MSK_RESTART_PAUSED;
     case MSK_OBSERVED_MOVED:
@@ -49,7 +48,7 @@ msk_restart_decide(MskObserved observed, const MskRestartFacts *facts)
     case MSK_OBSERVED_DELETED:
         return MSK_RESTART_DELETED;
     case MSK_OBSERVED_UNVERIFIED:
-        /* A record that went from off to running is no old record: nova-compute has started it. */
+        /* Nova has shown it off since the failure, so "running" is not left over from before. */
         return facts->restarting ? MSK_RESTART_DONE : MSK_RESTART_WAIT;
     case MSK_OBSERVED_BUSY:
     case MSK_OBSERVED_UNKNOWN:

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/instance/restart_decision.h"
 
-#define GENERATED_S 1000
-#define HANG        MSK_INCIDENT_IMPAIRED
-#define SETTLED     MSK_SETTLE_US
+#define GENERATED_S  1000
+#define HANG         MSK_INCIDENT_IMPAIRED
+#define RUN(n, name) .number = (n), .state = MSK_RUN_##name
+#define SETTLED      MSK_SETTLE_US
 
 static void
 test_which_notification_is_believed(void)
@@ -11,26 +12,34 @@ test_which_notification_is_believed(void)
     static const struct {
         const char *what;
         MskRestartFacts facts;
+        int64_t failed_run;
+        MskRun run;
         int age_s;
         int before_s;
     } cases[] = {
-        {"a fresh crash", {0}, 1, 940},
-        {"a crash of a minute ago", {0}, 60, 940},
-        {"an older crash", {0}, 61, 0},
-        {"its process has ended since", {.superseded = true}, 1, 0},
-        {"this recovery starts it", {.restarting = true}, 1, 0},
-        {"its host has booted", {.incident = MSK_INCIDENT_HOST_BOOTED}, 1, 0},
-        {"a fresh hang", {.incident = HANG, .clocks_agree = true}, 5, 995},
-        {"a hang whose turn comes late", {.incident = HANG, .clocks_agree = true}, 4000, 995},
-        {"a hang, and the clocks differ", {.incident = HANG}, 1, 940},
-        {"what hung has ended since", {.incident = HANG, .superseded = true}, 1, 0},
+        {"a fresh crash", {0}, 7, {RUN(7, CRASHED)}, 1, 940},
+        {"a crash of a minute ago", {0}, 0, {RUN(0, CRASHED)}, 60, 940},
+        {"an older crash", {0}, 7, {RUN(7, CRASHED)}, 61, 0},
+        {"it was started since", {0}, 7, {RUN(8, RUNNING)}, 1, 0},
+        {"the engine has started it since", {0}, 0, {RUN(0, OUTDATED)}, 1, 0},
+        {"this recovery starts it", {.restarting = true}, 7, {RUN(7, CRASHED)}, 1, 0},
+        {"its host has booted", {.incident = MSK_INCIDENT_HOST_BOOTED}, 7, {RUN(7, RUNNING)}, 1, 0},
+        {"a hang of a numbered run", {.incident = HANG}, 7, {RUN(7, RUNNING)}, 4000, 1060},
+        {"a hang without a number", {.incident = HANG}, 0, {RUN(0, RUNNING)}, 4000, 995},
+        {"what hung has ended since", {.incident = HANG}, 7, {RUN(7, STOPPED)}, 1, 0},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
         MskRestartFacts facts = cases[i].facts;
+        const MskInstanceRecord record = {.need = facts.incident == HANG
+                                                      ? MSK_NEED_RESTART_AFTER_HANG
+                                                      : MSK_NEED_RESTART_AFTER_CRASH,
+                                          .run = cases[i].run,
+                                          .failed_run = cases[i].failed_run,
+                                          .failed_at = {MSK_SECONDS(GENERATED_S)}};
 
         g_test_message("%s", cases[i].what);
-        facts.failed_at.wall_us = MSK_SECONDS(GENERATED_S);
+        facts.record = &record;
         facts.age_us = MSK_SECONDS(cases[i].age_s);
         g_assert_cmpint(msk_restart_believed_before(&facts), ==, MSK_SECONDS(cases[i].before_s));
     }
@@ -45,15 +54,11 @@ test_what_follows_from_an_observation(void)
         MskRestart decision;
     } cases[] = {
         {{0}, MSK_OBSERVED_AS_NOTIFIED, MSK_RESTART},
-        {{.shut_down = true}, MSK_OBSERVED_AS_NOTIFIED, MSK_RESTART_STOPPED},
-        {{.shut_down = true}, MSK_OBSERVED_FAILED, MSK_RESTART},
-        {{0}, MSK_OBSERVED_FAILED_OR_SHUT_DOWN, MSK_RESTART},
-        {{.shut_down = true}, MSK_OBSERVED_FAILED_OR_SHUT_DOWN, MSK_RESTART_STOPPED},
+        {{0}, MSK_OBSERVED_OFF, MSK_RESTART},
         {{.steady_us = SETTLED - 1}, MSK_OBSERVED_RUNNING, MSK_RESTART_WAIT},
         {{.steady_us = SETTLED}, MSK_OBSERVED_RUNNING, MSK_RESTART_NOT_NEEDED},
         {{.incident = HANG}, MSK_OBSERVED_RUNNING, MSK_RESTART_NOT_NEEDED},
         {{.restarting = true}, MSK_OBSERVED_RUNNING, MSK_RESTART_DONE},
-        {{.restarting = true}, MSK_OBSERVED_STOPPED_BY_OWNER, MSK_RESTART_STOPPED},
         {{0}, MSK_OBSERVED_PAUSED_BY_OWNER, MSK_RESTART_WAIT},
         {{.steady_us = SETTLED}, MSK_OBSERVED_PAUSED_BY_OWNER, MSK_RESTART_PAUSED},
         {{.restarting = true}, MSK_OBSERVED_PAUSED_BY_OWNER, MSK_RESTART_PAUSED},
@@ -69,9 +74,15 @@ test_what_follows_from_an_observation(void)
 
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
         g_test_message("case %zu", i);
-        g_assert_cmpint(msk_restart_decide(cases[i].observed, &cases[i].facts), ==,
+        g_assert_cmpint(msk_restart_decide(cases[i].observed, MSK_SHOULD_RUN, &cases[i].facts), ==,
                         cases[i].decision);
     }
+    const MskRestartFacts facts = {0};
+
+    g_assert_cmpint(msk_restart_decide(MSK_OBSERVED_AS_NOTIFIED, MSK_SHOULD_STAY_OFF, &facts), ==,
+                    MSK_RESTART_STOPPED);
+    g_assert_cmpint(msk_restart_decide(MSK_OBSERVED_OFF, MSK_SHOULD_UNDECIDED, &facts), ==,
+                    MSK_RESTART_UNDECIDED);
 }
 
 static void

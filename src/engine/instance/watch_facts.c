@@ -53,136 +53,125 @@ msk_watch_find_instance(const MskInstanceWatch *self, const char *uuid, unsigned
     return NULL;
 }
 
-static bool
-has_owners_stop(const MskInstanceWatch *self, const MskInstanceRecord *record)
+/* What cannot be read leaves the instance waiting. */
+static MskShould
+ask_should_run(const MskInstanceWatch *self, const MskInstanceRecord *record,
+               const MskServer *server)
 {
     const MskRecoveryContext *context = self->job->context;
-    const MskInstanceBackend *backend = context->instance_backend;
+    MskBackendFacts facts = {0};
 
-    return backend->has_owners_stop != NULL && backend->has_owners_stop(context, record->uuid);
+    return context->instance_backend->read_facts(context, record, server, &facts)
+               ? msk_should_run(record, &facts).verdict
+               : MSK_SHOULD_RUN;
 }
 
-/* A cold migration leaves an instance off that waits for its start after a boot, that has crashed
- * after I/O errors, or that the engine has stopped in order to start it. */
+/* Nova has the instance on another host. A cold migration leaves it off there. */
 static MskWhereabouts
 locate_departed(const MskInstanceWatch *self, const MskInstanceRecord *record,
                 const MskServer *server)
 {
-    bool waits = record->state == MSK_DOWN_WAITING || record->state == MSK_DOWN_STORAGE_FAILED;
-    bool is_left_stopped = record->restart.own_stop != MSK_OWN_STOP_NONE;
-    bool was_shut_down = record->stopped_at.wall_us != 0;
-    bool is_wanted =
-        (record->need == MSK_NEED_START_AFTER_BOOT &&
-         (record->state == MSK_DOWN_WAITING || !was_shut_down)) ||
-        (record->need == MSK_NEED_RESTART_AFTER_ERRORS && (is_left_stopped || !was_shut_down)) ||
-        (record->need == MSK_NEED_RESTART_AFTER_HANG && is_left_stopped);
+    bool is_host_failed = msk_host_state_is_failed(self->host->state);
+    bool is_in_error = server->vm_state == MSK_VM_ERROR;
+    bool is_off = server->power_state == MSK_POWER_OFF &&
+                  (server->vm_state == MSK_VM_STOPPED || server->vm_state == MSK_VM_RESIZED);
 
-    if (msk_down_was_lost_with_host(record) && msk_host_state_is_failed(self->host->state) &&
-        server->vm_state == MSK_VM_ERROR) {
+    if (msk_down_was_lost_with_host(record) && is_host_failed && is_in_error) {
         return MSK_WHERE_ERROR_THERE;
     }
-    /* No attempt would find that out while the migration waits for a dead host. */
-    if (record->need == MSK_NEED_RESTART_AFTER_CRASH && !is_left_stopped &&
-        server->vm_state == MSK_VM_STOPPED && server->task_state != NULL &&
-        (was_shut_down || has_owners_stop(self, record))) {
+    if (is_off && ask_should_run(self, record, server) == MSK_SHOULD_STAY_OFF) {
         return MSK_WHERE_STOPPED;
     }
-    if (!waits || !is_wanted || msk_host_state_is_failed(self->host->state) ||
-        server->host == NULL) {
+    if (record->state == MSK_DOWN_HOST_STOPPING || record->need == MSK_NEED_RESUME ||
+        is_host_failed || server->host == NULL) {
         return MSK_WHERE_GONE;
     }
-    if (server->vm_state == MSK_VM_ERROR && self->host->state == MSK_HOST_IN_SERVICE) {
+    if (is_in_error && self->host->state == MSK_HOST_IN_SERVICE) {
         return MSK_WHERE_OFF_THERE; /* it has died during a live migration */
     }
-    if (server->power_state != MSK_POWER_OFF) {
-        return MSK_WHERE_GONE;
-    }
-    return server->vm_state == MSK_VM_STOPPED   ? MSK_WHERE_OFF_THERE
-           : server->vm_state == MSK_VM_RESIZED ? MSK_WHERE_MIGRATING
-                                                : MSK_WHERE_GONE;
+    return !is_off                              ? MSK_WHERE_GONE
+           : server->vm_state == MSK_VM_STOPPED ? MSK_WHERE_OFF_THERE
+                                                : MSK_WHERE_MIGRATING;
 }
 
-/* Of one that waits for its storage. If it is started again, its monitor repeats the outage. */
+/* Whether no attempt will look at the instance soon, so that only this watch can notice that its
+ * owner or an operator has started or stopped it. */
 static bool
-was_stopped_in_outage(const MskInstanceWatch *self, const MskInstanceRecord *record)
+is_parked(const MskInstanceWatch *self, const MskInstanceRecord *record)
 {
-    const MskRecoveryContext *context = self->job->context;
-    const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
-    bool is_stop_known = record->need == MSK_NEED_RESUME ? record->stopped_at.wall_us != 0
-                                                         : has_owners_stop(self, record);
-    g_autoptr(MskServer) server = /* an error leaves it waiting */
-        is_stop_known ? msk_compute_get_server(context->compute, NULL, &ref, NULL) : NULL;
-
-    return server != NULL && server->vm_state == MSK_VM_STOPPED && server->task_state == NULL &&
-           server->stop_reason != MSK_STOP_FAILURE;
-}
-
-/* Nova accepts a stop for a dead host, and shows it as a task until that host is back. */
-static bool
-is_stop_waiting_for_host(const MskInstanceWatch *self, const MskInstanceRecord *record)
-{
-    const MskRecoveryContext *context = self->job->context;
-    const MskInstanceBackend *backend = context->instance_backend;
-    const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
-
-    if (backend->has_owners_stop == NULL || msk_host_is_alive(self->host) ||
-        self->host->attempts.is_claimed || !self->subject->checks_departures) {
-        return false;
-    }
-    g_autoptr(MskServer) server = /* an error leaves it waiting */
-        msk_compute_get_server(context->compute, NULL, &ref, NULL);
-
-    return server != NULL && g_strcmp0(server->task_state, "powering-off") == 0 &&
-           backend->has_owners_stop(context, record->uuid);
-}
-
-/* Plain KVM hosts list only what would be evacuated, so one that is missing there is asked for. So
- * is one that gets no attempt soon, which an operator may have repaired. */
-static MskWhereabouts
-locate(const MskInstanceWatch *self, const MskInstanceRecord *record, const MskInstance *instance)
-{
-    MskCompute *compute = self->job->context->compute;
-    MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
-    const MskInstanceBackend *backend = self->job->context->instance_backend;
     const MskRulingFacts restart = {
         .purpose = MSK_FOR_RESTART, .settings = &self->settings, .host = self->host};
     bool is_reachable = self->subject->checks_departures && msk_host_is_alive(self->host) &&
                         !msk_host_state_is_failed(self->host->state);
-    bool is_held =
-        is_reachable &&
-        (record->need >= MSK_NEED_START_AFTER_BOOT ||
-         (record->need == MSK_NEED_RESTART_AFTER_CRASH && record->attempts.n_failed == 0) ||
-         msk_rule(&restart).kind == MSK_FORBIDDEN);
-    /* Once the engine's stop has been undone, the next stop is the owner's. */
-    bool is_left_stopped = record->restart.own_stop != MSK_OWN_STOP_NONE;
-    /* A Python API refuses the notification of the boot that has followed the shutdown. */
-    bool has_shut_down = record->state == MSK_DOWN_HOST_STOPPING &&
-                         msk_is_later(self->host->evacuating_at, record->since);
-    bool is_parked = (record->state == MSK_DOWN_WAITING || has_shut_down) &&
-                     (is_held || is_left_stopped || msk_attempts_are_over(&record->attempts));
-    /* The second attempt comes soon, and has to repeat a hook that has failed. */
-    bool has_failed_twice = record->state == MSK_DOWN_WAITING && record->attempts.n_failed > 1;
-    bool is_boot_overdue = record->state == MSK_DOWN_HOST_STOPPING &&
-                           record->stopped_at.wall_us != 0 &&
-                           msk_watch_age_us(self, record->since) > MSK_STALLED_US;
-    bool may_be_repaired = is_parked || (is_reachable && (has_failed_twice || is_boot_overdue));
+
+    switch (record->state) {
+    case MSK_DOWN_HOST_STOPPING:
+        /* Its host is back, and the notification of the boot was lost or refused. */
+        return is_reachable && (msk_is_later(self->host->evacuating_at, record->since) ||
+                                (record->run.state != MSK_RUN_RUNNING &&
+                                 msk_watch_age_us(self, record->since) > MSK_STALLED_US) ||
+                                record->run.number > record->failed_run);
+    case MSK_DOWN_STORAGE_FAILED:
+        return is_reachable &&
+               (record->need != MSK_NEED_RESUME || record->run.state == MSK_RUN_STOPPED);
+    case MSK_DOWN_WAITING:
+        /* After one failed attempt the second comes soon, and has to repeat a hook that failed. */
+        return msk_attempts_are_over(&record->attempts) ||
+               record->restart.own_stop != MSK_OWN_STOP_NONE ||
+               (is_reachable &&
+                (record->need >= MSK_NEED_START_AFTER_BOOT || record->attempts.n_failed > 1 ||
+                 (record->need == MSK_NEED_RESTART_AFTER_CRASH && record->attempts.n_failed == 0) ||
+                 msk_rule(&restart).kind == MSK_FORBIDDEN));
+    case MSK_DOWN_UNDECIDED:
+    case MSK_DOWN_RECOVERING:
+    case MSK_AT_REST:
+        break;
+    }
+    return is_reachable;
+}
+
+static bool
+is_running_again(const MskInstanceWatch *self, const MskInstanceRecord *record,
+                 const MskServer *server)
+{
+    const MskInstanceBackend *backend = self->job->context->instance_backend;
+    /* For its hypervisor a guest that hangs is running. */
+    bool may_hang =
+        msk_is_failed_run_last(record) && (record->need == MSK_NEED_RESTART_AFTER_HANG ||
+                                           record->need == MSK_NEED_RESTART_AFTER_ERRORS);
+
+    if (may_hang || record->state == MSK_DOWN_STORAGE_FAILED) {
+        return false;
+    }
+    /* Nova's record lags the hypervisor, and libvirt's does not. */
+    return backend->is_running != NULL
+               ? server->vm_state == MSK_VM_ACTIVE &&
+                     backend->is_running(self->job->context, record->uuid)
+               : server->vm_state == MSK_VM_ACTIVE || server->vm_state == MSK_VM_PAUSED;
+}
+
+/* @instance: (nullable) Plain KVM hosts list only what would be evacuated, so an instance that is
+ * missing from the list is queried by itself. */
+static MskWhereabouts
+locate(const MskInstanceWatch *self, const MskInstanceRecord *record, const MskInstance *instance)
+{
+    const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
     MskWhereabouts listed = instance != NULL ? MSK_WHERE_LISTED : MSK_WHERE_UNLISTED;
+    bool is_watched = is_parked(self, record);
+    /* Nova accepts a stop for a dead host, and shows it as a task until that host is back. */
+    bool may_await_stop = instance != NULL && !instance->should_run &&
+                          self->subject->checks_departures && !msk_host_is_alive(self->host) &&
+                          !self->host->attempts.is_claimed;
     g_autoptr(GError) error = NULL;
 
-    if (record->state == MSK_DOWN_STORAGE_FAILED && is_reachable && !is_left_stopped &&
-        was_stopped_in_outage(self, record)) {
-        return MSK_WHERE_STOPPED;
-    }
-    if (instance != NULL && !instance->should_run && is_stop_waiting_for_host(self, record)) {
-        return MSK_WHERE_STOPPED;
-    }
-    if (instance != NULL && !may_be_repaired) {
+    if (instance != NULL && !is_watched && !may_await_stop) {
         return listed;
     }
     if (instance == NULL && self->host->state == MSK_HOST_DOWN) {
         return MSK_WHERE_GONE;
     }
-    g_autoptr(MskServer) server = msk_compute_get_server(compute, NULL, &ref, &error);
+    g_autoptr(MskServer) server =
+        msk_compute_get_server(self->job->context->compute, NULL, &ref, &error);
 
     if (server == NULL) {
         return g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND) ? MSK_WHERE_GONE : listed;
@@ -190,31 +179,14 @@ locate(const MskInstanceWatch *self, const MskInstanceRecord *record, const MskI
     if (instance == NULL && g_strcmp0(server->host, ref.host) != 0) {
         return locate_departed(self, record, server);
     }
-    /* During an attempt, a program of the flow may have stopped a guest that hangs. */
-    bool is_after_attempt =
-        record->stopped_at.wall_us >
-        msk_to_wall(record->since, record->ahead_us).wall_us + MSK_CLOCK_SKEW_US;
-    bool was_shut_down = (record->need == MSK_NEED_RESUME ||
-                          ((record->need >= MSK_NEED_RESTART_AFTER_CRASH || is_after_attempt) &&
-                           !is_left_stopped)) &&
-                         record->stopped_at.wall_us != 0;
-    /* No monitor reports a save. The shutdown of a host can save its guests too. */
-    bool was_saved =
-        server->stop_reason == MSK_STOP_SAVED && record->need < MSK_NEED_START_AFTER_BOOT;
+    bool is_off =
+        (is_watched && server->vm_state == MSK_VM_STOPPED && server->task_state == NULL) ||
+        (may_await_stop && g_strcmp0(server->task_state, "powering-off") == 0);
 
-    if (is_parked && server->vm_state == MSK_VM_STOPPED && server->task_state == NULL &&
-        (was_shut_down || was_saved || has_owners_stop(self, record))) {
+    if (is_off && ask_should_run(self, record, server) == MSK_SHOULD_STAY_OFF) {
         return MSK_WHERE_STOPPED;
     }
-    /* A guest that hangs runs for its hypervisor, and Nova's record lags that. */
-    bool may_hang = !record->is_superseded && (record->need == MSK_NEED_RESTART_AFTER_HANG ||
-                                               record->need == MSK_NEED_RESTART_AFTER_ERRORS);
-    bool has_process = server->vm_state == MSK_VM_ACTIVE ||
-                       (server->vm_state == MSK_VM_PAUSED && backend->is_running == NULL);
-    bool runs = may_be_repaired && has_process && !may_hang;
-
-    if (runs &&
-        (backend->is_running == NULL || backend->is_running(self->job->context, record->uuid))) {
+    if (is_watched && is_running_again(self, record, server)) {
         return MSK_WHERE_RUNS;
     }
     return instance == NULL && !msk_server_is_marked(server, self->settings.ha_key)
@@ -272,14 +244,8 @@ read_stall(const MskInstanceWatch *self, const MskInstanceRecord *record)
     if (server == NULL || !msk_server_is_paused_by_qemu(server)) {
         return MSK_STALL_NONE;
     }
-    const MskInstanceBackend *backend = self->job->context->instance_backend;
-    bool has_run = true;
-
-    if (backend->has_run_since != NULL && msk_down_was_lost_with_host(record) &&
-        !backend->has_run_since(self->job->context, record->uuid, record->failed_at, &has_run)) {
-        return MSK_STALL_UNKNOWN;
-    }
-    return has_run ? MSK_STALL_PAUSED : MSK_STALL_NONE;
+    /* Nova's record can still show the process from before the boot. */
+    return record->run.state == MSK_RUN_HOST_DOWN ? MSK_STALL_NONE : MSK_STALL_PAUSED;
 }
 
 static bool

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/libvirt/host_boot.h"
 
+#include "engine/core/records.h"
 #include "base/error.h"
 #include "engine/libvirt/departure.h"
 #include "engine/libvirt/guest_search.h"
@@ -130,10 +131,9 @@ queue_instance(MskHostReading *reading, const MskPlacement *placement, MskBoot b
         (!had_autostart && is_restarted_anyway(reading, placement))) {
         return true;
     }
-    if (!MSK_READING_STORE(reading, msk_store_down_note, &reading->job->lease, reading->host->uuid,
-                           placement->uuid,
-                           had_autostart ? MSK_NOTICE_AUTOSTART_DUE : MSK_NOTICE_HOST_BOOTED,
-                           g_get_real_time())) {
+    if (!MSK_READING_STORE(reading, msk_store_note_instance, &reading->job->lease,
+                           reading->host->uuid, placement->uuid,
+                           had_autostart ? MSK_NOTICE_AUTOSTART_DUE : MSK_NOTICE_HOST_BOOTED)) {
         return false;
     }
     msk_reading_event(

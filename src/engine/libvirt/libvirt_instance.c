@@ -41,6 +41,32 @@ clear_check(Check *self)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Check, clear_check)
 
 static MskObserved
+stopped_by_owner(const Check *self)
+{
+    self->details->facts.wish = MSK_WISH_STOPPED;
+    return MSK_OBSERVED_OFF;
+}
+
+static MskRunState
+shown_state(const MskServer *server)
+{
+    return server->vm_state != MSK_VM_STOPPED        ? MSK_RUN_RUNNING
+           : server->stop_reason == MSK_STOP_FAILURE ? MSK_RUN_CRASHED
+           : server->stop_reason == MSK_STOP_ORDERED || server->stop_reason == MSK_STOP_SAVED
+               ? MSK_RUN_STOPPED
+               : MSK_RUN_UNKNOWN;
+}
+
+static bool
+read_facts(G_GNUC_UNUSED const MskRecoveryContext *context,
+           G_GNUC_UNUSED const MskInstanceRecord *record, const MskServer *server,
+           MskBackendFacts *ret)
+{
+    *ret = (MskBackendFacts){.shown = shown_state(server)};
+    return true;
+}
+
+static MskObserved
 undecided(const Check *self, const char *why)
 {
     g_set_error(&self->details->error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
@@ -119,7 +145,7 @@ compare_with_placement(const Check *self, const MskInstanceQuery *query, MskObse
     /* libvirt forgets why a domain is off, and a monitor's notification can be old. */
     return placement->wish == MSK_GUEST_WANTED_STOPPED && is_off &&
                    self->server->stop_reason == MSK_STOP_UNKNOWN && !query->stopped_by_recovery
-               ? MSK_OBSERVED_STOPPED_BY_OWNER
+               ? stopped_by_owner(self)
                : failure;
 }
 
@@ -206,7 +232,7 @@ follow_later_stop(const Check *self, const MskKvmHost *host)
 
     if (placement == NULL || placement->target_uuid != NULL ||
         !g_str_equal(placement->host_uuid, self->own->uuid)) {
-        return MSK_OBSERVED_STOPPED_BY_OWNER;
+        return stopped_by_owner(self);
     }
     g_autoptr(MskPlacement) after = msk_placement_moved(placement, host);
     MskPlacementChange change = {placement, after, MSK_TOMBSTONE_CRASHED};
@@ -215,7 +241,7 @@ follow_later_stop(const Check *self, const MskKvmHost *host)
     after->last_seen = MSK_LAST_SEEN_OFF;
     return MSK_RECOVERY_STORE(self->recovery, msk_store_placements_change, &self->recovery->ref,
                               &change, 1) == MSK_STORE_DONE
-               ? MSK_OBSERVED_STOPPED_BY_OWNER
+               ? stopped_by_owner(self)
                : undecided(self, "its record has just changed");
 }
 
@@ -405,13 +431,11 @@ observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObserva
     if (reason == MSK_STOP_MIGRATED || reason == MSK_STOP_SAVED) {
         return moved(details, "it was migrated, saved or reverted to a snapshot");
     }
+    details->facts = (MskBackendFacts){.shown = shown_state(query->server)};
     if (reason == MSK_STOP_ORDERED && !query->stopped_by_recovery) {
-        return MSK_OBSERVED_STOPPED_BY_OWNER;
+        return MSK_OBSERVED_OFF;
     }
-    /* libvirtd forgets the reason when it is restarted. */
-    bool may_be_shut_down = recovery->incident == MSK_INCIDENT_HOST_BOOTED ||
-                            (reason == MSK_STOP_UNKNOWN && !query->stopped_by_recovery);
-    MskObserved failure = may_be_shut_down ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN : MSK_OBSERVED_FAILED;
+    MskObserved failure = MSK_OBSERVED_OFF;
     MskObserved observed = observe_open_stop(recovery, query->server->uuid, failure, details);
 
     return observed == failure ? confirm(recovery, query, failure, details) : observed;
@@ -429,7 +453,7 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
         return observe_stopped(recovery, query, details);
     }
     if (state == MSK_VM_ERROR) {
-        return confirm(recovery, query, MSK_OBSERVED_FAILED, details);
+        return confirm(recovery, query, MSK_OBSERVED_OFF, details);
     }
     if (state == MSK_VM_PAUSED || state == MSK_VM_RESCUED) {
         return MSK_OBSERVED_PAUSED_BY_OWNER;
@@ -514,6 +538,7 @@ make_persistent(MskRecovery *recovery, const MskServer *server, GError **error)
 const MskInstanceBackend msk_libvirt_instance_backend = {
     .prepare_stop = make_persistent,
     .observe = observe,
+    .read_facts = read_facts,
     .resume_step = resume_step,
     .hypervisor_interval_us = MSK_SHORTEST_POLL_US,
 };

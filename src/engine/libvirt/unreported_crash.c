@@ -117,20 +117,14 @@ note_crash(MskRecordChange *change, void *data)
 {
     const Crash *crash = data;
     MskInstanceRecord *record = change->instance;
-    /* Undated, so that its time is not compared with one of a monitor. */
-    const MskInstanceNotice notice = {
-        .kind = MSK_NOTICE_CRASHED,
-        .happened_at = change->now,
-        .generated_at = {change->wall.wall_us - msk_age_us(crash->seen_at, change->now)},
-        .received_at = change->wall,
-        .is_undated = true};
+    MskWallTime failed_at = {change->wall.wall_us - msk_age_us(crash->seen_at, change->now)};
 
     if (record->state != MSK_AT_REST || record->since.us != crash->record->since.us ||
         record->reported_at.us != crash->record->reported_at.us ||
         change->placement.placed != MSK_PLACED_HERE || change->placement.is_stopped) {
         return false;
     }
-    msk_instance_record_note(record, &notice, change->now);
+    msk_note_from_engine(record, MSK_NOTICE_CRASHED, failed_at, change->now);
     return true;
 }
 

@@ -224,19 +224,36 @@ check_empty(const Watch *self)
 
 /* ---- a host whose evacuation has ended --------------------------------------------------- */
 
+/* An instance that awaited its start has been migrated here, and its record is with its old host.
+ */
+static bool
+has_arrived_down(const MskJob *job, const MskHostRecord *host, const char *uuid)
+{
+    const MskRecoveryContext *context = job->context;
+    const MskServerRef ref = {.uuid = uuid, .host = host->host->name};
+    g_autoptr(GPtrArray) down = NULL;
+    MskBackendFacts facts = {0};
+    const MskInstanceRecord *record =
+        msk_store_down_list(context->store, NULL, &down, NULL) == MSK_STORE_DONE
+            ? msk_down_find(down, uuid)
+            : NULL;
+
+    if (record == NULL || g_str_equal(record->host_uuid, host->host->uuid)) {
+        return false;
+    }
+    g_autoptr(MskServer) server = msk_compute_get_server(context->compute, NULL, &ref, NULL);
+
+    return server != NULL &&
+           context->instance_backend->read_facts(context, record, server, &facts) &&
+           msk_should_run(record, &facts).verdict == MSK_SHOULD_RUN;
+}
+
 static bool
 needs_evacuation(const MskJob *job, const MskHostSettings *settings, const MskInstance *instance)
 {
     const MskHostRecord *host = job->data;
-    const MskInstanceBackend *backend = job->context->instance_backend;
     g_autoptr(MskInstanceRecord) record = NULL;
-    g_autoptr(GPtrArray) down = NULL;
-    bool should_run =
-        instance->should_run ||
-        (msk_store_down_list(job->context->store, NULL, &down, NULL) == MSK_STORE_DONE &&
-         msk_down_find_elsewhere(down, instance->uuid, host->host->uuid) != NULL &&
-         (backend->has_owners_stop == NULL ||
-          !backend->has_owners_stop(job->context, instance->uuid)));
+    bool should_run = instance->should_run || has_arrived_down(job, host, instance->uuid);
 
     if (!should_run || instance->is_leaving || instance->error != MSK_NOT_IN_ERROR ||
         instance->obstacle != MSK_REASON_NONE ||
@@ -255,10 +272,6 @@ store_arrival(MskRecordChange *change, void *data)
 {
     const MskHostRecord *seen = data;
     const MskHostRecord *record = change->host;
-    const MskInstanceNotice notice = {.kind = MSK_NOTICE_LEFT_BEHIND,
-                                      .happened_at = change->now,
-                                      .generated_at = change->wall,
-                                      .received_at = change->wall};
 
     if (record->since.us != seen->since.us || record->wish.maintenance ||
         record->attempts.is_claimed ||
@@ -267,7 +280,7 @@ store_arrival(MskRecordChange *change, void *data)
     }
     /* The next attempt may fail before it lists the instance, which must not be found anew then. */
     if (record->state == MSK_HOST_EVACUATING) {
-        msk_instance_record_note(change->instance, &notice, change->now);
+        msk_note_from_engine(change->instance, MSK_NOTICE_LEFT_BEHIND, change->wall, change->now);
     }
     return true;
 }

@@ -196,216 +196,45 @@ note_host(const Report *self)
 
 /* ---- the instance ------------------------------------------------------------------------ */
 
-/* An engine can die before it has stored that its start has worked. A later stop shows that, and is
- * not the engine's own. On plain KVM hosts its own stop destroys the domain. */
-static bool
-follows_restart(const Report *self, const MskInstanceNotice *notice)
-{
-    const MskInstanceRecord *record = self->change->instance;
-
-    if (notice->kind != MSK_NOTICE_STOPPED || record->restart.phase != MSK_PHASE_START ||
-        record->restart.own_stop != MSK_OWN_STOP_REQUESTED) {
-        return false;
-    }
-    return (self->triage.is_guest_shutdown &&
-            self->intake->context->host_backend->has_placements) ||
-           (notice->clocks_agree &&
-            msk_age_us(record->started_at, self->generated_at) > MSK_SYNCED_SKEW_US);
-}
-
-/* For plain KVM hosts, where libvirt may forget an end before the inventory has read it. */
-static MskGuestWish
-owners_wish(const Report *self, const MskInstanceNotice *notice)
-{
-    const MskInstanceRecord *record = self->change->instance;
-    int64_t at_us = notice->generated_at.wall_us;
-    MskHostState state = self->change->host->state;
-
-    /* What ends on a host that was found off is no longer the instance that its owner uses. */
-    if (self->is_old || state == MSK_HOST_EVACUATING || state == MSK_HOST_DOWN) {
-        return MSK_GUEST_WISH_UNKNOWN;
-    }
-    bool ran_until_boot = notice->kind == MSK_NOTICE_HOST_BOOTED && self->triage.unwatched_us != 0;
-    int64_t ran_us = ran_until_boot ? at_us - self->triage.unwatched_us : at_us;
-
-    if ((notice->kind == MSK_NOTICE_CRASHED || ran_until_boot) && !notice->is_undated &&
-        record->stopped_at.wall_us != 0 && ran_us > record->stopped_at.wall_us) {
-        return MSK_GUEST_WANTED_RUNNING; /* it was started in between */
-    }
-    if (notice->kind != MSK_NOTICE_STOPPED ||
-        msk_age_us(record->started_at, self->generated_at) <= MSK_SYNCED_SKEW_US) {
-        return MSK_GUEST_WISH_UNKNOWN;
-    }
-    /* A stop from a spool may be older than what the inventory has seen. */
-    bool is_prompt =
-        notice->received_at.wall_us - self->notification->generated_time_us <= MSK_IN_FLIGHT_US;
-
-    if (record->state == MSK_AT_REST) {
-        return is_prompt ? MSK_GUEST_WANTED_STOPPED : MSK_GUEST_WISH_UNKNOWN;
-    }
-    /* A boot that the inventory has found is dated by an engine's clock, not by the monitor's. */
-    bool is_after_failure = msk_down_was_lost_with_host(record)
-                                ? msk_is_later(self->generated_at, record->reported_at)
-                                : at_us > record->failed_at.wall_us;
-    /* Neither by the engine, nor by a hook, nor by its host's shutdown. */
-    bool is_by_hand =
-        is_after_failure && record->restart.own_stop == MSK_OWN_STOP_NONE &&
-        (record->need == MSK_NEED_RESTART_AFTER_CRASH ||
-         (is_prompt && record->state == MSK_DOWN_WAITING && !msk_down_awaits_shutdown(record)));
-
-    return is_by_hand ? MSK_GUEST_WANTED_STOPPED : MSK_GUEST_WISH_UNKNOWN;
-}
-
-static bool
-ends_given_up_outage(const MskInstanceRecord *record, const MskInstanceNotice *notice)
-{
-    return record->is_outage_given_up && (notice->kind == MSK_NOTICE_STORAGE_RESTORED ||
-                                          notice->kind == MSK_NOTICE_HAD_IO_ERRORS);
-}
-
-/* Only a later failure takes up an instance that was given up. The end of its storage outage is
- * none, and neither is the end of a QEMU process that was known to be gone. */
-static bool
-is_of_given_up_failure(const Report *self, const MskInstanceNotice *notice, bool is_same_second)
-{
-    const MskInstanceRecord *record = self->change->instance;
-    MskRecordTime began_at = msk_time_add(notice->happened_at, -self->triage.unwatched_us);
-
-    if (notice->kind == MSK_NOTICE_STOPPED) {
-        return false;
-    }
-    bool was_dead = record->need == MSK_NEED_RESTART_AFTER_CRASH && record->died_at.wall_us != 0 &&
-                    msk_is_later(self->arrived_at, record->since);
-    bool has_ended = record->stopped_at.wall_us != 0 || was_dead ||
-                     record->died_at.wall_us > msk_to_wall(record->since, record->ahead_us).wall_us;
-
-    /* By its monitor's own clock it has run since it ended, whatever other clocks say. */
-    if (notice->kind == MSK_NOTICE_STORAGE_FAILED && has_ended && !notice->is_undated &&
-        notice->generated_at.wall_us > MAX(record->stopped_at.wall_us, record->failed_at.wall_us)) {
-        return false;
-    }
-    /* The same guest waits for its disks, unless its monitor has lost the end of that outage. */
-    if (notice->kind == MSK_NOTICE_HANGS && record->is_outage_given_up && !record->is_superseded &&
-        msk_age_us(record->since, self->change->now) <
-            self->intake->context->settings->expiry_age_us) {
-        return true;
-    }
-    /* On plain KVM hosts the inventory ends the give-up when it sees the instance run. A crash or a
-     * boot can complete an `instance stop` before it is reported, by a clock that is ahead. */
-    if (self->intake->context->host_backend->has_placements && msk_was_given_up_off(record)) {
-        bool is_same_crash = notice->kind == MSK_NOTICE_CRASHED &&
-                             record->stopped_at.wall_us == 0 &&
-                             msk_age_us(record->since, notice->happened_at) < MSK_IN_FLIGHT_US;
-
-        if (is_same_crash ||
-            (notice->kind == MSK_NOTICE_HOST_BOOTED && !record->is_outage_given_up)) {
-            return true;
-        }
-    }
-    return ends_given_up_outage(record, notice) || is_same_second ||
-           msk_is_later(record->since, notice->happened_at) ||
-           (msk_was_given_up_off(record) && msk_is_later(record->reported_at, began_at));
-}
-
-/* A monitor that has not watched the end of a process says when that process began. */
-static MskWallTime
-find_last_run(const Report *self)
-{
-    MskDownNotice kind = self->triage.notice;
-    bool is_known = kind == MSK_NOTICE_CRASHED || kind == MSK_NOTICE_PANICKED ||
-                    (kind == MSK_NOTICE_HOST_BOOTED && self->triage.unwatched_us != 0);
-
-    return (MskWallTime){is_known && !self->is_impossible
-                             ? self->notification->generated_time_us - self->triage.unwatched_us
-                             : 0};
-}
-
 static void
 note_instance(const Report *self)
 {
     const MskNotification *notification = self->notification;
-    MskInstanceRecord *record = self->change->instance;
-    int64_t created_us = notification->meta.created_at_us;
+    const MskTriage *triage = &self->triage;
+    MskRecordChange *change = self->change;
+    MskInstanceRecord *record = change->instance;
     bool is_stale = self->is_impossible && self->is_late;
-    bool asks = self->claim != NULL && self->triage.kind == MSK_TRIAGE_RECOVER_INSTANCE;
-    /* Either clock may be the wrong one, and a stop that is dated too early would not count. */
-    int64_t dated_us = self->triage.notice == MSK_NOTICE_STOPPED
-                           ? MAX(created_us, notification->generated_time_us)
-                           : created_us;
+    bool asks = self->claim != NULL && triage->kind == MSK_TRIAGE_RECOVER_INSTANCE;
     const MskInstanceNotice notice = {
-        .kind = self->triage.notice,
-        .happened_at = self->generated_at,
-        .generated_at = {self->is_impossible && !is_stale ? dated_us
+        .kind = triage->notice,
+        .run = triage->run.number,
+        .domain_id = triage->run.domain_id,
+        .generated_at = {self->is_impossible && !is_stale ? notification->meta.created_at_us
                                                           : notification->generated_time_us},
-        .ran_at = find_last_run(self),
-        .received_at = {created_us},
-        .is_undated = self->is_impossible && !is_stale,
-        .is_retry = self->is_old,
-        .is_from_monitor = self->triage.sign == MSK_SIGN_BOOT,
-        .clocks_agree = ABS(created_us - notification->generated_time_us) <= MSK_SYNCED_SKEW_US &&
-                        ABS(self->intake->engine_time.wall_us - self->change->wall.wall_us) <=
-                            MSK_SYNCED_SKEW_US,
+        .arrived_at = msk_time_add(self->arrived_at, -ROUNDING_US),
+        .happened_at = self->generated_at,
+        .began_at = msk_time_add(self->generated_at, -triage->unwatched_us),
+        .is_refused = notification->uuid == NULL,
         .notification_uuid = asks ? notification->uuid : NULL,
     };
-
-    const MskHostRecord *host = self->change->host;
-    bool may_wait_for_disks = msk_guest_may_wait_for_disks(host, record->uuid, self->change->now) &&
-                              !msk_is_later(host->storage.lost_at, self->arrived_at);
+    bool may_wait_for_disks =
+        msk_guest_may_wait_for_disks(change->host, record->uuid, change->now) &&
+        !msk_is_later(change->host->storage.lost_at, self->arrived_at);
 
     /* Nothing can check later whether a guest still hangs; its monitor repeats what was refused. */
-    if (notice.kind == MSK_NOTICE_HANGS && (!asks || is_stale || may_wait_for_disks)) {
+    if (notice.kind == MSK_NOTICE_NONE ||
+        (notice.kind == MSK_NOTICE_HANGS && (!asks || is_stale || may_wait_for_disks))) {
         return;
     }
-    /* A monitor repeats what was refused with its original time, of which the accepted copy keeps
-     * whole seconds. */
-    bool is_same_second =
-        record->failed_at.wall_us / G_USEC_PER_SEC == notice.generated_at.wall_us / G_USEC_PER_SEC;
-    bool is_failure =
-        notice.kind != MSK_NOTICE_STOPPED && notice.kind != MSK_NOTICE_STORAGE_RESTORED;
-
-    /* A shutdown is announced only while it lasts, and the boot ends it, whatever the host's clock
-     * has done. */
-    bool is_ordered =
-        notice.kind == MSK_NOTICE_HOST_STOPPING ||
-        (notice.kind == MSK_NOTICE_HOST_BOOTED && record->state == MSK_DOWN_HOST_STOPPING);
-    bool is_repeated = is_ordered ? is_same_second && record->need >= MSK_NEED_START_AFTER_BOOT
-                                  : record->failed_at.wall_us >= notice.generated_at.wall_us;
-
-    /* An outage lasts beyond later failures, and is repeated only while it does. */
-    bool is_new_outage =
-        notice.kind == MSK_NOTICE_STORAGE_FAILED && record->state != MSK_DOWN_STORAGE_FAILED;
-
-    if (is_failure && notification->uuid == NULL && record->state != MSK_AT_REST && is_repeated &&
-        !is_new_outage) {
-        return;
-    }
-    /* An old notification is an operator's retry. */
-    if (record->is_given_up && !self->is_old &&
-        is_of_given_up_failure(self, &notice, is_same_second)) {
-        if (ends_given_up_outage(record, &notice)) { /* the next errors are a new failure */
-            record->is_outage_given_up = false;
-            record->failed_at = notice.generated_at;
-        } else if (notice.kind == MSK_NOTICE_CRASHED) { /* its repetitions are known by this time */
-            record->failed_at = notice.generated_at;
-            record->died_at = notice.received_at;
+    /* An operator has retried it, or an earlier release had begun with it. */
+    if (asks && self->is_old) {
+        msk_note_retry(record, &notice, change->now);
+        if (record->restart.own_stop == MSK_OWN_STOP_NONE) {
+            record->restart = self->claim->legacy;
         }
         return;
     }
-    if (follows_restart(self, &notice)) {
-        record->restart.own_stop = MSK_OWN_STOP_NONE;
-    }
-    self->change->owners_wish = owners_wish(self, &notice);
-    bool has_run = notice.kind == MSK_NOTICE_STOPPED || notice.kind == MSK_NOTICE_CRASHED ||
-                   (notice.kind == MSK_NOTICE_HOST_BOOTED && self->triage.unwatched_us != 0);
-
-    if (has_run && !self->intake->context->host_backend->has_services) {
-        self->change->ran_at =
-            msk_time_add(self->generated_at, -MAX(self->triage.unwatched_us, MSK_SYNCED_SKEW_US));
-    }
-    msk_instance_record_note(record, &notice, self->change->now);
-    if (asks && self->is_old && record->restart.own_stop == MSK_OWN_STOP_NONE) {
-        record->restart = self->claim->legacy;
-    }
+    msk_note_from_monitor(record, &notice, change->now);
 }
 
 /* ---- a notification ---------------------------------------------------------------------- */
@@ -458,9 +287,7 @@ note(MskRecordChange *change, void *data)
 void
 msk_engine_intake_init(MskEngineIntake *self, const MskRecoveryContext *context)
 {
-    *self = (MskEngineIntake){.store = {.changer = note, .data = self},
-                              .context = context,
-                              .engine_time = {g_get_real_time()}};
+    *self = (MskEngineIntake){.store = {.changer = note, .data = self}, .context = context};
 }
 
 void

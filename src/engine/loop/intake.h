@@ -15,7 +15,6 @@
 typedef struct {
     MskIntake store; /* for msk_store_claim_new() and msk_store_claim_note() */
     const MskRecoveryContext *context;
-    MskWallTime engine_time;
 } MskEngineIntake;
 
 void msk_engine_intake_init(MskEngineIntake *self, const MskRecoveryContext *context);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/move/move_round.h"
 
+#include "engine/core/should_run.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/records.h"
 #include "engine/move/move_turn.h"
@@ -167,7 +168,7 @@ is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
         down == NULL) {
         return false;
     }
-    return msk_down_awaits_start(msk_down_find(down, instance->uuid));
+    return msk_awaits_start(msk_down_find(down, instance->uuid));
 }
 
 /* A reset or a failed evacuation leaves an instance in error, so only that move, and the record

@@ -77,7 +77,7 @@ is_cleanup_stop(const GPtrArray *actions, unsigned i)
     return false;
 }
 
-MskOwnerWish
+MskWish
 msk_owner_wish(const GPtrArray *actions, MskWishContext context)
 {
     bool ran_later = context.has_run_since; /* than the action at hand */

@@ -10,8 +10,7 @@
  */
 
 #include "compute/cloud_records.h"
-
-typedef enum { MSK_WISH_RUNNING, MSK_WISH_STOPPED, MSK_WISH_DELETED } MskOwnerWish;
+#include "store/records/wish.h"
 
 /* What the caller knows beside the list. */
 typedef struct {
@@ -22,7 +21,7 @@ typedef struct {
     int64_t ran_at_us;  /* it was seen running then, so an earlier move or rebuild has started it */
 } MskWishContext;
 
-MskOwnerWish msk_owner_wish(const GPtrArray *actions, MskWishContext context);
+MskWish msk_owner_wish(const GPtrArray *actions, MskWishContext context);
 
 /** msk_last_start_us: Returns: when the instance was last booted, or 0. Its creation does not
  *  count, as no notification can be about an earlier process. */

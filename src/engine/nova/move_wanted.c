@@ -52,8 +52,7 @@ read_record(const MskNovaMove *self, MskInstanceRecord **ret)
     if (MSK_RECOVERY_STORE(recovery, msk_store_down_list, NULL, &down) != MSK_STORE_DONE) {
         return false;
     }
-    const MskInstanceRecord *old =
-        msk_down_find_elsewhere(down, server->uuid, recovery->host->uuid);
+    const MskInstanceRecord *old = msk_down_find(down, server->uuid);
 
     if (old != NULL && (*ret)->stopped_at.wall_us < old->failed_at.wall_us) {
         msk_instance_record_free(*ret);

@@ -111,7 +111,7 @@ ask_hypervisor(MskRecovery *recovery, const MskServer *server, MskObservation *d
     note_answer(details, &call);
     details->heartbeat_us = 0;
     if (has_answered) {
-        return is_running ? MSK_OBSERVED_RUNNING : MSK_OBSERVED_FAILED_OR_SHUT_DOWN;
+        return is_running ? MSK_OBSERVED_RUNNING : MSK_OBSERVED_OFF;
     }
     if (details->error->code == MSK_ERROR_UNAVAILABLE) {
         bool timed_out = call.status == 0 || call.status == GATEWAY_TIMEOUT;
@@ -126,7 +126,7 @@ ask_hypervisor(MskRecovery *recovery, const MskServer *server, MskObservation *d
               "allow " DIAGNOSTICS_RULE " in Nova's policy for the account [DEFAULT] "
               "os_privileged_user_name."
             : "Recoveries rely on Nova's record, which can be ten minutes late.");
-    return is_off_by_record(server) ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN : MSK_OBSERVED_UNVERIFIED;
+    return is_off_by_record(server) ? MSK_OBSERVED_OFF : MSK_OBSERVED_UNVERIFIED;
 }
 
 /* ---- the instance ------------------------------------------------------------------------ */
@@ -158,7 +158,7 @@ earliest_failure_us(const MskRecovery *recovery)
 }
 
 /* @is_to_be_stopped: by the move that has started it, which keeps it locked until then. */
-static MskOwnerWish
+static MskWish
 wish_of(const MskRecovery *recovery, const MskInstanceQuery *query, const GPtrArray *actions,
         bool is_to_be_stopped)
 {
@@ -334,15 +334,16 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     if (server->vm_state == MSK_VM_STOPPED) {
         /* What has been off elsewhere since before the failure is not what has failed. */
         bool is_affected = is_here || query->stopped_by_recovery ||
-                           (details->started_us >= earliest_failure_us(recovery) &&
+                           (details->facts.started_at.wall_us >= earliest_failure_us(recovery) &&
                             (details->request_failed ||
                              msk_was_found_dead_since(actions, earliest_failure_us(recovery))));
 
-        return is_affected ? MSK_OBSERVED_FAILED_OR_SHUT_DOWN : MSK_OBSERVED_MOVED;
+        return is_affected ? MSK_OBSERVED_OFF : MSK_OBSERVED_MOVED;
     }
     /* A guest that hangs goes on hanging in another QEMU process. */
-    int64_t started_us = recovery->incident == MSK_INCIDENT_IMPAIRED ? msk_last_start_us(actions)
-                                                                     : details->started_us;
+    int64_t started_us = recovery->incident == MSK_INCIDENT_IMPAIRED
+                             ? msk_last_start_us(actions)
+                             : details->facts.started_at.wall_us;
 
     if (is_here && started_us < query->believed_before_us) {
         return MSK_OBSERVED_AS_NOTIFIED;
@@ -421,7 +422,7 @@ observe_live_migrations(MskRecovery *recovery, const MskServer *server, const GP
 {
     g_autoptr(GError) error = NULL;
 
-    if ((observed != MSK_OBSERVED_AS_NOTIFIED && observed != MSK_OBSERVED_FAILED_OR_SHUT_DOWN) ||
+    if ((observed != MSK_OBSERVED_AS_NOTIFIED && observed != MSK_OBSERVED_OFF) ||
         !msk_has_live_migration(actions) ||
         check_live_migrations(recovery, server, actions, details, &error)) {
         return observed;
@@ -476,7 +477,7 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
 
     query.stopped_by_recovery = query.stopped_by_recovery || is_kept_off;
     bool is_to_be_stopped = server != NULL && is_stopped_by_move(recovery, actions);
-    MskOwnerWish wish = wish_of(recovery, &query, actions, is_to_be_stopped);
+    MskWish wish = wish_of(recovery, &query, actions, is_to_be_stopped);
 
     if (wish == MSK_WISH_DELETED || (server != NULL && server->vm_state == MSK_VM_DELETED)) {
         return MSK_OBSERVED_DELETED;
@@ -490,7 +491,8 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
     }
     if (!recovery->context->settings->restart_stopped_instances &&
         (wish == MSK_WISH_STOPPED || (is_to_be_stopped && !is_kept_off))) {
-        return MSK_OBSERVED_STOPPED_BY_OWNER;
+        details->facts = (MskBackendFacts){.wish = MSK_WISH_STOPPED};
+        return MSK_OBSERVED_OFF;
     }
     MskReason no_stop = msk_refusal_foresee(server, MSK_REFUSES_STOP);
     MskReason no_start = msk_refusal_foresee(server, MSK_REFUSES_START);
@@ -507,16 +509,11 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
         details->why = "its evacuation has failed, and the recovery of its host goes on";
         return MSK_OBSERVED_MOVED;
     }
-    details->started_us = msk_last_start_or_move_us(actions);
-    details->has_stayed_off = server->vm_state == MSK_VM_STOPPED &&
-                              msk_was_handled_while_off(actions, &details->ran_from_us);
-    /* A rebuild of an instance that is off boots no guest. */
-    details->booted_us = details->has_stayed_off
-                             ? msk_last_start_until_us(actions, details->ran_from_us)
-                             : msk_last_start_us(actions);
+    details->facts.started_at.wall_us = msk_last_start_or_move_us(actions);
     details->request_failed = msk_has_last_request_failed(actions);
     if (details->is_elsewhere && !query.stopped_by_recovery && !query.started_by_recovery &&
-        details->started_us < earliest_failure_us(recovery) && is_unprotected(recovery, server)) {
+        details->facts.started_at.wall_us < earliest_failure_us(recovery) &&
+        is_unprotected(recovery, server)) {
         details->why = "it was on a host in no segment before that failure";
         return MSK_OBSERVED_MOVED;
     }
@@ -530,8 +527,14 @@ observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *de
                              (query.stopped_by_recovery &&
                               msk_is_last_stop_ours(actions, server->vm_state == MSK_VM_STOPPED));
 
-    return observed == MSK_OBSERVED_FAILED_OR_SHUT_DOWN && was_ended_by_nova ? MSK_OBSERVED_FAILED
-                                                                             : observed;
+    int64_t ran_from_us = 0;
+
+    if (server->vm_state == MSK_VM_STOPPED && msk_was_handled_while_off(actions, &ran_from_us)) {
+        details->facts.started_at.wall_us = ran_from_us;
+    }
+    details->facts.wish = MSK_WISH_RUNNING;
+    details->facts.is_interrupted = was_ended_by_nova;
+    return observed;
 }
 
 /* Nova does not notice when QEMU pauses an instance: its vm_state stays active. */
@@ -582,22 +585,17 @@ hypervisor_runs(const MskRecoveryContext *context, const char *uuid)
 }
 
 static bool
-has_owners_stop(const MskRecoveryContext *context, const char *uuid)
+read_facts(const MskRecoveryContext *context, G_GNUC_UNUSED const MskInstanceRecord *record,
+           const MskServer *server, MskBackendFacts *ret)
 {
-    g_autoptr(GPtrArray) actions = msk_compute_list_actions(context->compute, NULL, uuid, NULL);
+    g_autoptr(GPtrArray) actions =
+        msk_compute_list_actions(context->compute, NULL, server->uuid, NULL);
 
-    return actions != NULL && !context->settings->restart_stopped_instances &&
-           !msk_has_last_request_failed(actions) &&
-           msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}) ==
-               MSK_WISH_STOPPED;
-}
-
-static bool
-has_run_since(const MskRecoveryContext *context, const char *uuid, MskWallTime since, bool *ret)
-{
-    g_autoptr(GPtrArray) actions = msk_compute_list_actions(context->compute, NULL, uuid, NULL);
-
-    *ret = actions != NULL && msk_has_run_since(actions, since.wall_us - MSK_CLOCK_SKEW_US);
+    if (actions != NULL) {
+        *ret = (MskBackendFacts){
+            .wish = msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}),
+            .is_interrupted = msk_has_last_request_failed(actions)};
+    }
     return actions != NULL;
 }
 
@@ -609,8 +607,7 @@ refuses_start(const MskServer *server)
 
 const MskInstanceBackend msk_nova_instance_backend = {
     .refuses_start = refuses_start,
-    .has_run_since = has_run_since,
-    .has_owners_stop = has_owners_stop,
+    .read_facts = read_facts,
     .is_running = hypervisor_runs,
     .observe = observe,
     .resume_step = resume_step,

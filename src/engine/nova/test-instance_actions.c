@@ -51,7 +51,7 @@ test_what_the_owner_wants(void)
         const char *what;
         Action actions[4];
         MskWishContext context;
-        MskOwnerWish wish;
+        MskWish wish;
     } cases[] = {
         {"nothing was done", {{0}}, {0}, MSK_WISH_RUNNING},
         {"Nova has noticed its death", {DID(NOVA, "stop", 10)}, {0}, MSK_WISH_RUNNING},

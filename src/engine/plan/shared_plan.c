@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/plan/shared_plan.h"
 
+#include "engine/core/should_run.h"
 #include "engine/plan/forecast.h"
 #include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
@@ -142,7 +143,7 @@ apply_records(void *target, void *data)
         MskInstance *instance = g_ptr_array_index(host->instances, i);
         const MskInstanceRecord *own = msk_down_find(records, instance->uuid);
 
-        instance->awaits_start = msk_down_awaits_start(own);
+        instance->awaits_start = msk_awaits_start(own);
         instance->is_held = msk_is_given_up_since(own, record->evidence.missing_since) ||
                             (record->storage.cut_off != NULL &&
                              !msk_cut_off_covers(record->storage.cut_off, report, instance->uuid));

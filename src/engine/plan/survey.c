@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/plan/survey.h"
 
+#include "engine/core/should_run.h"
 #include "base/host_name.h"
 #include "cluster/cib_devices.h"
 #include "cluster/crm_mon.h"
@@ -357,7 +358,7 @@ msk_survey_apply_records(MskSurvey *self, MskStore *store)
             MskInstance *instance = g_ptr_array_index(host->instances, k);
             const MskInstanceRecord *own = msk_down_find(records, instance->uuid);
 
-            instance->awaits_start = msk_down_awaits_start(own);
+            instance->awaits_start = msk_awaits_start(own);
             if (msk_is_given_up_since(own, record->evidence.missing_since)) {
                 instance->obstacle = MSK_REASON_GIVEN_UP;
             }

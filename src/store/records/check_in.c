@@ -132,6 +132,12 @@ clear_host(void *data)
     g_free(self->host_uuid);
 }
 
+static void
+clear_run(void *data)
+{
+    g_free(((MskReportedRun *) data)->uuid);
+}
+
 static GArray *
 new_list(size_t size_bytes, GDestroyNotify clear)
 {
@@ -156,6 +162,7 @@ msk_check_in_new(MskSenderKind kind, const char *hostname, const char *machine, 
     self->problems = new_list(sizeof(MskProblem), clear_problem);
     self->certificates = new_list(sizeof(MskCertificateEnd), clear_certificate);
     self->hosts = new_list(sizeof(MskWatchedHost), clear_host);
+    self->runs = new_list(sizeof(MskReportedRun), clear_run);
     return self;
 }
 
@@ -174,6 +181,7 @@ msk_check_in_free(MskCheckIn *self)
     g_array_unref(self->problems);
     g_array_unref(self->certificates);
     g_array_unref(self->hosts);
+    g_array_unref(self->runs);
     msk_storage_report_free(self->storage);
     g_free(self);
 }
@@ -229,6 +237,14 @@ msk_check_in_add_host(MskCheckIn *self, const MskWatchedHost *host)
 
         g_array_append_val(self->hosts, copy);
     }
+}
+
+void
+msk_check_in_add_run(MskCheckIn *self, const char *uuid, MskRun run)
+{
+    MskReportedRun reported = {g_ascii_strdown(uuid, -1), run};
+
+    g_array_append_val(self->runs, reported);
 }
 
 const MskProblem *
@@ -314,6 +330,15 @@ msk_check_in_to_json(const MskCheckIn *self)
         append(all, "certificates",
                json_pack("{s:s, s:I}", "name", end->name, "expires_at",
                          (json_int_t) (end->expires_at.wall_us / G_USEC_PER_SEC)));
+    }
+    for (unsigned i = 0; self->runs != NULL && i < self->runs->len; i++) {
+        const MskReportedRun *one = &g_array_index(self->runs, MskReportedRun, i);
+
+        append(all, "runs",
+               json_pack("{s:s, s:I, s:s, s:i, s:I}", "uuid", one->uuid, "number",
+                         (json_int_t) one->run.number, "state", msk_run_state_name(one->run.state),
+                         "domain_id", one->run.domain_id, "at_us",
+                         (json_int_t) one->run.changed_at.wall_us));
     }
     set(all, "cluster", self->has_cluster ? cluster_to_json(self) : NULL);
     if (self->storage != NULL) {
@@ -505,6 +530,35 @@ read_cluster(MskCheckIn *self, const json_t *cluster, GError **error)
 }
 
 static bool
+read_runs(MskCheckIn *self, const json_t *list, GError **error)
+{
+    bool is_valid =
+        list == NULL || (self->kind == MSK_SENDER_INSTANCE_MONITOR && json_is_array(list));
+
+    for (size_t i = 0; is_valid && i < json_array_size(list); i++) {
+        const json_t *one = json_array_get(list, i);
+        const json_t *number = json_object_get(one, "number");
+        const json_t *domain_id = json_object_get(one, "domain_id");
+        const json_t *at = json_object_get(one, "at_us");
+        const char *uuid = text_of(one, "uuid");
+
+        is_valid = uuid != NULL && g_uuid_string_is_valid(uuid) && text_of(one, "state") != NULL &&
+                   is_number(number, 1, INT64_MAX) && is_number(domain_id, 0, INT_MAX) &&
+                   is_number(at, 0, MAX_TIME_S * G_USEC_PER_SEC);
+        if (is_valid) {
+            msk_check_in_add_run(self, uuid,
+                                 (MskRun){json_integer_value(number),
+                                          msk_run_state_parse(text_of(one, "state")),
+                                          (int) json_integer_value(domain_id),
+                                          {json_integer_value(at)}});
+        }
+    }
+    return is_valid || refuse(error, "runs",
+                              "from an instance monitor, and a list of objects with uuid, number, "
+                              "state, domain_id and at_us");
+}
+
+static bool
 read_storage(MskCheckIn *self, const json_t *object, GError **error)
 {
     const json_t *storages = json_object_get(object, "storages");
@@ -536,6 +590,7 @@ msk_check_in_parse(const json_t *object, GError **error)
                     read_problems(self, json_object_get(object, "problems"), error) &&
                     read_certificates(self, json_object_get(object, "certificates"), error) &&
                     read_cluster(self, json_object_get(object, "cluster"), error) &&
+                    read_runs(self, json_object_get(object, "runs"), error) &&
                     read_storage(self, object, error);
 
     return is_valid ? g_steal_pointer(&self) : NULL;

@@ -11,15 +11,18 @@
  *    "certificates": [{"name": s, "expires_at": seconds since the epoch}],
  *    "cluster":      {"quorate": b, "hosts": [{"name": s, "state": "member", "own": b,
  *                                              "devices": "work", "cause": s}]},
+ *    "runs":         [{"uuid": s, "number": n, "state": "running", "domain_id": n, "at_us": n}],
  *    "storages": [...], "instances": [...]}       as in storage_report.h
  *
  * The first six keys are required. Unknown keys are ignored at every level, so a later release can
- * add its own, such as a list of runs. An unknown kind of problem counts as "limited", and an
- * unknown word for the devices as "unknown". Causes and remedies are cut to 400 bytes.
+ * add its own. A run that is not listed stays as it was last reported. An unknown kind of problem
+ * counts as "limited", and an unknown word for the devices as "unknown". Causes and remedies are
+ * cut to 400 bytes.
  *
  * Plain data and pure functions; the owner of a struct owns its strings.
  */
 
+#include "store/records/run.h"
 #include "store/records/storage_report.h"
 
 #define MSK_MAX_PROBLEMS     16
@@ -97,6 +100,11 @@ typedef struct {
 } MskWatchedHost;
 
 typedef struct {
+    char *uuid; /* of the instance, in lower case */
+    MskRun run;
+} MskReportedRun;
+
+typedef struct {
     MskSenderKind kind;
     char *hostname;          /* [DEFAULT] hostname; of an API its host name and port */
     char *previous_hostname; /* (nullable) under which it ran before */
@@ -120,6 +128,7 @@ typedef struct {
     bool is_quorate;
     GArray *hosts; /* MskWatchedHost. In a large cluster only the first monitors list them. */
 
+    GArray *runs;              /* MskReportedRun */
     MskStorageReport *storage; /* (nullable) */
 } MskCheckIn;
 
@@ -136,6 +145,9 @@ void msk_check_in_add_problem(MskCheckIn *self, MskProblemKind kind, const char 
 void msk_check_in_add_certificate(MskCheckIn *self, const char *name, MskWallTime expires_at);
 /** msk_check_in_add_host: @host: its host_uuid is ignored. */
 void msk_check_in_add_host(MskCheckIn *self, const MskWatchedHost *host);
+
+/** msk_check_in_add_run: the last run of the instance @uuid. */
+void msk_check_in_add_run(MskCheckIn *self, const char *uuid, MskRun run);
 
 /** msk_check_in_problem: Returns: (nullable) (owned by @self) the first one of that kind. */
 const MskProblem *msk_check_in_problem(const MskCheckIn *self, MskProblemKind kind);

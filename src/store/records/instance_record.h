@@ -2,21 +2,23 @@
 #pragma once
 
 /*
- * instance_record: what is known of an instance on a host, and how a monitor's notice changes that.
- * engine/instance/next_step.c says what follows from it.
+ * instance_record: what is known of an instance on a host. In src/engine, core/instance_notice.c
+ * changes it, core/should_run.c says whether the instance should run, and instance/next_step.c
+ * when.
  *
  *   host_stopping ── the host has booted ─▶ waiting ── its turn ─▶ recovering ─▶ at rest
  *   storage_failed ─ the storage works ───▶    ▲                      │
  *                                              └── a failed attempt ──┘
  *
  * A record that is not at rest ends only when the instance runs, when its owner has stopped or
- * deleted it, or when the operator does not want it back. One at rest remembers the last stop and
- * start for a day, for notifications that come late.
+ * deleted it, or when the operator does not want it back. One at rest remembers the last run for a
+ * day, for notifications that come late.
  *
  * Plain data; the owner of the struct owns its strings.
  */
 
 #include "store/records/attempts.h"
+#include "store/records/run.h"
 
 #include <glib.h>
 
@@ -24,6 +26,7 @@ typedef enum {
     MSK_DOWN_HOST_STOPPING, /* it ran when its host began to shut down */
     MSK_DOWN_STORAGE_FAILED,
     MSK_DOWN_WAITING,    /* for its host, for the operator, for its turn or for its next attempt */
+    MSK_DOWN_UNDECIDED,  /* the facts do not say whether it should run; an operator has to */
     MSK_DOWN_RECOVERING, /* it has its turn */
     MSK_N_DOWN_STATES,   /* the number of states above */
     MSK_AT_REST = MSK_N_DOWN_STATES,
@@ -58,6 +61,7 @@ typedef enum {
 typedef struct {
     MskInstancePhase phase;
     MskOwnStop own_stop;
+    int64_t stopped_run; /* the number of the run that this stop was for */
 } MskInstanceState;
 
 typedef struct {
@@ -74,15 +78,18 @@ typedef struct {
     bool is_outage_given_up; /* the end of a storage outage is still to come, and is part of that */
 
     /* What was seen of it. */
-    MskRecordTime reported_at; /* when its last failure was noted */
-    MskWallTime failed_at;     /* that failure by its monitor's clock, for Nova's action log */
-    bool clocks_agree;         /* those of monitor, database and engine did then */
-    bool is_superseded;        /* the QEMU process of that failure has ended, or was replaced */
+    MskRun run;                /* the last one on this host, by notifications and check-ins */
+    int64_t failed_run;        /* the number of the run that has failed last, or was given up */
+    MskRecordTime reported_at; /* when that failure was noted */
+    MskWallTime failed_at;     /* that failure by its monitor's clock */
     bool has_left;             /* it is no longer on this host */
-    bool ran_until_boot;       /* by its monitor, so it had not been migrated unseen */
-    MskWallTime ran_at;        /* when the QEMU process that has died is known to have run; or 0 */
-    MskWallTime stopped_at;    /* an orderly stop since that failure and since the last start */
-    /* The last notice that its QEMU process died; 0 after a shutdown or new I/O errors. */
+
+    /* Derived from the above, for code that does not use the run yet. */
+    bool clocks_agree;
+    bool is_superseded;
+    bool ran_until_boot;
+    MskWallTime ran_at;
+    MskWallTime stopped_at;
     MskWallTime died_at;
 
     /* What was done for it. */
@@ -93,36 +100,6 @@ typedef struct {
     MskRecordTime started_at; /* when the engine last requested its start */
     unsigned n_restarts;      /* in a row, each soon followed by the next failure */
 } MskInstanceRecord;
-
-/* What a monitor or the engine has seen. The table in instance_record.c says what follows. */
-typedef enum {
-    MSK_NOTICE_NONE,
-    MSK_NOTICE_STOPPED, /* in good order, by its guest or by a request */
-    MSK_NOTICE_CRASHED,
-    MSK_NOTICE_PANICKED, /* its guest has; the QEMU process may still be there */
-    MSK_NOTICE_HANGS,
-    MSK_NOTICE_HOST_STOPPING,
-    MSK_NOTICE_HOST_BOOTED,
-    MSK_NOTICE_AUTOSTART_DUE,
-    MSK_NOTICE_LEFT_BEHIND, /* by the evacuation of its host */
-    MSK_NOTICE_STORAGE_FAILED,
-    MSK_NOTICE_STORAGE_RESTORED,
-    MSK_NOTICE_HAD_IO_ERRORS, /* and its storage works again */
-} MskDownNotice;
-
-typedef struct {
-    MskDownNotice kind;
-    MskRecordTime happened_at;
-    MskWallTime generated_at; /* the same by the monitor's clock */
-    MskWallTime ran_at;       /* of a death: when that process is known to have run; or 0 */
-    MskWallTime received_at;
-    bool clocks_agree;
-    bool is_undated;      /* its time was impossible, and is replaced by that of its arrival */
-    bool is_retry;        /* it was noted before */
-    bool is_from_monitor; /* of HOST_BOOTED; otherwise the engine has seen the boot */
-    /* (nullable) A notification that asks for a recovery. The instance gets its turn at once. */
-    const char *notification_uuid;
-} MskInstanceNotice;
 
 /* Why an instance is down, as events and reports say it. */
 typedef enum {
@@ -147,6 +124,7 @@ typedef enum {
     MSK_OUTAGE_RUNS,
     MSK_OUTAGE_LEFT_DOWN, /* by the options, or by an operator */
     MSK_OUTAGE_DROPPED,   /* stopped, moved or deleted by its owner or an operator */
+    MSK_OUTAGE_UNDECIDED, /* the outage goes on, so this one is never stored */
 } MskOutageResult;
 
 typedef struct {
@@ -161,9 +139,8 @@ MskInstanceRecord *msk_instance_record_copy(const MskInstanceRecord *self);
 void msk_instance_record_free(MskInstanceRecord *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskInstanceRecord, msk_instance_record_free)
 
-/** msk_instance_record_note: Pure. Notices must come in the order in which they were posted. */
-void msk_instance_record_note(MskInstanceRecord *self, const MskInstanceNotice *notice,
-                              MskRecordTime now);
+/** msk_instance_record_set_run: a later run ends a give-up. */
+void msk_instance_record_set_run(MskInstanceRecord *self, MskRun run);
 
 /** msk_instance_record_enter: @reason: (nullable). A record that comes to rest forgets its
  *  attempts. */
@@ -171,7 +148,7 @@ void msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, cons
                                MskRecordTime now);
 
 /** msk_instance_record_give_up: an operator does not want it back from its present failure.
- *  engine/loop/intake.c says which notices are still part of that. */
+ *  engine/core/instance_notice.c says which notices are still part of that. */
 void msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRecordTime now);
 
 /** msk_instance_record_keep_off: an operator has stopped it, so no failure until now counts. */
@@ -201,14 +178,6 @@ bool msk_down_has_crashed(const MskInstanceRecord *self);
 
 /** msk_instance_failed_at: Returns: failed_at on the records' clock; 0 if it has not failed. */
 MskRecordTime msk_instance_failed_at(const MskInstanceRecord *self);
-
-/** msk_down_awaits_start: whether it is down, and not by its owner's stop. @self: (nullable) */
-bool msk_down_awaits_start(const MskInstanceRecord *self);
-
-/** msk_down_find_elsewhere: a cold migration moves an instance that awaits its start, but not its
- *  record. @rows: (element-type MskInstanceRecord) Returns: (nullable) that of another host. */
-const MskInstanceRecord *msk_down_find_elsewhere(const GPtrArray *rows, const char *uuid,
-                                                 const char *host_uuid);
 
 /** msk_was_given_up_off: whether it had no QEMU process then, so that any later one is new.
  *  @self: (nullable) */

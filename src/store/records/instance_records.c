@@ -5,17 +5,29 @@
 #include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
+/* An engine of 0.4.0 needs the last three columns, and leaves run_state empty. */
 #define COLUMNS                                                                                    \
-    "host_uuid, instance_uuid, state, need, since, reason, reported_at, failed_at, clocks_agree, " \
-    "is_superseded, has_left, stopped_at, died_at, notification_uuid, n_failed_attempts, "         \
-    "next_attempt_at, turn_at, started_at, n_restarts, phase, own_stop, is_given_up, "             \
-    "ran_until_boot, is_outage_given_up, ran_at"
-#define N_COLUMNS  25
+    "host_uuid, instance_uuid, state, need, since, reason, reported_at, failed_at, has_left, "     \
+    "notification_uuid, n_failed_attempts, next_attempt_at, turn_at, started_at, n_restarts, "     \
+    "phase, own_stop, stopped_run, is_given_up, is_outage_given_up, failed_run, run_number, "      \
+    "run_state, run_changed_at, is_superseded, stopped_at, died_at"
+#define N_COLUMNS  27
 #define IS_CLAIMED MSK_HAS_OPEN_CLAIM("d.notification_uuid")
 #define SELECT                                                                                     \
-    "SELECT " COLUMNS ", CASE WHEN " IS_CLAIMED " THEN 1 ELSE 0 END, " MSK_SELECT_CLOCK_AHEAD      \
-    " FROM masakari_c_instance_records d WHERE "
-#define IS_DOWN "d.state IN ('host_stopping', 'storage_failed', 'waiting', 'recovering')"
+    "SELECT d.host_uuid, d.instance_uuid, d.state, need, since, reason, reported_at, failed_at, "  \
+    "has_left, notification_uuid, n_failed_attempts, next_attempt_at, turn_at, started_at, "       \
+    "n_restarts, phase, own_stop, stopped_run, is_given_up, is_outage_given_up, failed_run, "      \
+    "run_number, run_state, run_changed_at, is_superseded, stopped_at, ran_until_boot, CASE "      \
+    "WHEN " IS_CLAIMED " THEN 1 ELSE 0 END, " MSK_SELECT_CLOCK_AHEAD ", " MSK_RUN_COLUMNS          \
+    " FROM masakari_c_instance_records d LEFT JOIN masakari_c_runs r ON r.host_uuid = "            \
+    "d.host_uuid AND r.instance_uuid = d.instance_uuid WHERE "
+/* The instances of a host that have a run and no record. */
+#define SELECT_RUNS                                                                                \
+    "SELECT r.host_uuid, r.instance_uuid, " MSK_SELECT_CLOCK_AHEAD ", " MSK_RUN_COLUMNS            \
+    " FROM masakari_c_runs r WHERE NOT EXISTS (SELECT 1 FROM masakari_c_instance_records d WHERE " \
+    "d.host_uuid = r.host_uuid AND d.instance_uuid = r.instance_uuid) AND r.host_uuid = ?"
+#define IS_DOWN                                                                                    \
+    "d.state IN ('host_stopping', 'storage_failed', 'waiting', 'undecided', 'recovering')"
 
 static const char *const need_names[] = {
     [MSK_NEED_RESUME] = "resume",
@@ -48,8 +60,27 @@ MskInstanceState
 msk_rows_read_restart(MskDbStatement *row, int first)
 {
     return (MskInstanceState){
-        (MskInstancePhase) MSK_ROWS_INDEX(phase_names, msk_db_text(row, first)),
-        (MskOwnStop) MSK_ROWS_INDEX(own_stop_names, msk_db_text(row, first + 1))};
+        .phase = (MskInstancePhase) MSK_ROWS_INDEX(phase_names, msk_db_text(row, first)),
+        .own_stop = (MskOwnStop) MSK_ROWS_INDEX(own_stop_names, msk_db_text(row, first + 1))};
+}
+
+/* 0.4.0 knew no runs. @first: the column is_superseded. */
+static MskRun
+convert_run(const MskInstanceRecord *self, MskDbStatement *row, int first)
+{
+    MskWallTime stopped_at = {msk_db_int(row, first + 1)};
+    MskRun run = {.state = MSK_RUN_RUNNING, .changed_at = self->failed_at};
+
+    if (msk_db_int(row, first + 2) != 0) {
+        run.state = MSK_RUN_HOST_DOWN;
+    } else if (stopped_at.wall_us != 0 && !msk_down_was_lost_with_host(self)) {
+        run = (MskRun){.state = MSK_RUN_STOPPED, .changed_at = stopped_at};
+    } else if (msk_db_int(row, first) != 0) {
+        run.state = MSK_RUN_OUTDATED;
+    } else if (self->need == MSK_NEED_RESTART_AFTER_CRASH) {
+        run.state = MSK_RUN_CRASHED;
+    }
+    return run;
 }
 
 static void *
@@ -66,11 +97,7 @@ read_row(MskDbStatement *row)
     self->reason = msk_db_dup(row, column++);
     self->reported_at.us = msk_db_int(row, column++);
     self->failed_at.wall_us = msk_db_int(row, column++);
-    self->clocks_agree = msk_db_int(row, column++) != 0;
-    self->is_superseded = msk_db_int(row, column++) != 0;
     self->has_left = msk_db_int(row, column++) != 0;
-    self->stopped_at.wall_us = msk_db_int(row, column++);
-    self->died_at.wall_us = msk_db_int(row, column++);
     self->notification_uuid = msk_rows_dup_key(row, column++);
     self->attempts.n_failed = (unsigned) msk_db_int(row, column++);
     self->attempts.next.us = msk_db_int(row, column++);
@@ -78,12 +105,38 @@ read_row(MskDbStatement *row)
     self->started_at.us = msk_db_int(row, column++);
     self->n_restarts = (unsigned) msk_db_int(row, column++);
     self->restart = msk_rows_read_restart(row, column);
-    self->is_given_up = msk_db_int(row, column + 2) != 0;
-    self->ran_until_boot = msk_db_int(row, column + 3) != 0;
-    self->is_outage_given_up = msk_db_int(row, column + 4) != 0;
-    self->ran_at.wall_us = msk_db_int(row, column + 5);
+    column += 2;
+    self->restart.stopped_run = msk_db_int(row, column++);
+    self->is_given_up = msk_db_int(row, column++) != 0;
+    self->is_outage_given_up = msk_db_int(row, column++) != 0;
+    self->failed_run = msk_db_int(row, column++);
+    MskRun noted = msk_db_text(row, column + 1) != NULL
+                       ? (MskRun){.number = msk_db_int(row, column),
+                                  .state = msk_run_state_parse(msk_db_text(row, column + 1)),
+                                  .changed_at = {msk_db_int(row, column + 2)}}
+                       : convert_run(self, row, column + 3);
+
     self->attempts.is_claimed = msk_db_int(row, N_COLUMNS) != 0;
     self->ahead_us = msk_db_int(row, N_COLUMNS + 1);
+    msk_instance_record_set_run(self,
+                                msk_run_later_of(noted, msk_rows_read_run(row, N_COLUMNS + 2)));
+    self->clocks_agree = true;
+    self->is_superseded =
+        self->run.number != self->failed_run || self->run.state >= MSK_RUN_STOPPED;
+    self->ran_until_boot = self->run.state == MSK_RUN_HOST_DOWN && self->state != MSK_AT_REST;
+    self->stopped_at.wall_us =
+        self->run.state == MSK_RUN_STOPPED ? self->run.changed_at.wall_us : 0;
+    self->died_at.wall_us = self->run.state == MSK_RUN_CRASHED ? self->run.changed_at.wall_us : 0;
+    return self;
+}
+
+static void *
+read_run_only(MskDbStatement *row)
+{
+    MskInstanceRecord *self = msk_instance_record_new(msk_db_text(row, 0), msk_db_text(row, 1));
+
+    self->ahead_us = msk_db_int(row, 2);
+    self->run = msk_rows_read_run(row, 3);
     return self;
 }
 
@@ -102,6 +155,12 @@ msk_store_read_instance_record(MskDb *db, const char *host_uuid, const char *uui
         read_rows(db, SELECT "d.host_uuid = ? AND d.instance_uuid = ?",
                   MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(folded)), error);
 
+    if (found != NULL && found->len == 0) {
+        g_ptr_array_unref(found);
+        found = msk_rows_read(db, SELECT_RUNS " AND r.instance_uuid = ?",
+                              MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(folded)), read_run_only,
+                              (GDestroyNotify) msk_instance_record_free, error);
+    }
     if (found == NULL) {
         return NULL;
     }
@@ -208,10 +267,30 @@ msk_store_down_and_crashed(MskStore *self, GPtrArray **ret, GError **error)
     return result;
 }
 
+static MskStoreResult
+list_host_work(MskDb *db, void *data, GError **error)
+{
+    Query *query = data;
+    GPtrArray *more =
+        list_work(db, query, error) == MSK_STORE_DONE
+            ? msk_rows_read(db, SELECT_RUNS, MSK_DB_ARGS(MSK_DB_T(query->key)), read_run_only,
+                            (GDestroyNotify) msk_instance_record_free, error)
+            : NULL;
+
+    if (more == NULL) {
+        return MSK_STORE_FAILED;
+    }
+    g_ptr_array_extend_and_steal(query->rows, more);
+    return MSK_STORE_DONE;
+}
+
 MskStoreResult
 msk_store_instance_records(MskStore *self, const char *host_uuid, GPtrArray **ret, GError **error)
 {
-    return list(self, SELECT "d.host_uuid = ?", host_uuid, ret, error);
+    Query query = {.sql = SELECT "d.host_uuid = ?", .key = host_uuid};
+    MskStoreResult result = msk_store_look(self, list_host_work, &query, error);
+
+    return msk_rows_hand_over_list(result, ret, query.rows);
 }
 
 MskStoreResult
@@ -316,11 +395,7 @@ values_of(const MskInstanceRecord *self, const char *reason)
         MSK_DB_T(reason),
         MSK_DB_I(self->reported_at.us),
         MSK_DB_I(self->failed_at.wall_us),
-        MSK_DB_I(self->clocks_agree),
-        MSK_DB_I(self->is_superseded),
         MSK_DB_I(self->has_left),
-        MSK_DB_I(self->stopped_at.wall_us),
-        MSK_DB_I(self->died_at.wall_us),
         msk_rows_key(self->notification_uuid),
         MSK_DB_I(self->attempts.n_failed),
         MSK_DB_I(self->attempts.next.us),
@@ -329,10 +404,16 @@ values_of(const MskInstanceRecord *self, const char *reason)
         MSK_DB_I(self->n_restarts),
         MSK_DB_T(phase_names[self->restart.phase]),
         MSK_DB_T(own_stop_names[self->restart.own_stop]),
+        MSK_DB_I(self->restart.stopped_run),
         MSK_DB_I(self->is_given_up),
-        MSK_DB_I(self->ran_until_boot),
         MSK_DB_I(self->is_outage_given_up),
-        MSK_DB_I(self->ran_at.wall_us),
+        MSK_DB_I(self->failed_run),
+        MSK_DB_I(self->run.number),
+        MSK_DB_T(msk_run_state_name(self->run.state)),
+        MSK_DB_I(self->run.changed_at.wall_us),
+        MSK_DB_I(self->run.state >= MSK_RUN_STOPPED || self->run.number != self->failed_run),
+        MSK_DB_I(self->run.state == MSK_RUN_STOPPED ? self->run.changed_at.wall_us : 0),
+        MSK_DB_I(self->state != MSK_DOWN_HOST_STOPPING ? self->failed_at.wall_us : 0),
     }};
 }
 
@@ -350,30 +431,8 @@ msk_store_write_instance_record(MskDb *db, const MskInstanceRecord *before,
 
     return msk_db_run(db,
                       "REPLACE INTO masakari_c_instance_records (" COLUMNS ") VALUES (?, ?, ?, ?, "
-                      "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                      "?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                       values.of, N_COLUMNS, NULL, error);
-}
-
-static bool
-note(MskRecordChange *change, void *data)
-{
-    MskInstanceNotice *notice = data;
-
-    notice->happened_at = change->now;
-    notice->received_at = change->wall;
-    msk_instance_record_note(change->instance, notice, change->now);
-    return true;
-}
-
-MskStoreResult
-msk_store_down_note(MskStore *self, const MskClaimRef *ref, const char *host_uuid, const char *uuid,
-                    MskDownNotice notice, int64_t time_us, GError **error)
-{
-    const MskRecordScope scope = {.host_uuid = host_uuid, .instance_uuid = uuid};
-    MskInstanceNotice seen = {.kind = notice, .generated_at = {time_us}};
-    g_auto(MskRecordChanged) changed = {0};
-
-    return msk_store_record_change(self, ref, &scope, note, &seen, &changed, error);
 }
 
 /* A give-up stays for as long as the recovery that it has ended can be tried again, or a boot or
@@ -383,17 +442,21 @@ expire_work(MskDb *db, void *data, GError **error)
 {
     MskRecordClock clock;
 
-    return msk_record_clock_read(db, &clock, error) &&
-                   msk_db_run(
-                       db,
-                       "DELETE FROM masakari_c_instance_records WHERE state = 'at_rest' AND "
-                       "since < ? AND (is_given_up = 0 OR (own_stop = 'none' AND "
-                       "is_outage_given_up = 0 AND host_uuid NOT IN (SELECT host_uuid FROM "
-                       "masakari_c_host_states WHERE state <> 'in_service' OR maintenance = 1 OR "
-                       "absence <> 'none')))",
-                       MSK_DB_ARGS(MSK_DB_I(clock.now.us - *(const int64_t *) data)), NULL, error)
-               ? MSK_STORE_DONE
-               : MSK_STORE_FAILED;
+    if (!msk_record_clock_read(db, &clock, error)) {
+        return MSK_STORE_FAILED;
+    }
+    int64_t before_us = clock.now.us - *(const int64_t *) data;
+    bool done =
+        msk_db_run(db, "DELETE FROM masakari_c_runs WHERE ended_at > 0 AND ended_at < ?",
+                   MSK_DB_ARGS(MSK_DB_I(before_us)), NULL, error) &&
+        msk_db_run(db,
+                   "DELETE FROM masakari_c_instance_records WHERE state = 'at_rest' AND since < ? "
+                   "AND (is_given_up = 0 OR (own_stop = 'none' AND is_outage_given_up = 0 AND "
+                   "host_uuid NOT IN (SELECT host_uuid FROM masakari_c_host_states WHERE state <> "
+                   "'in_service' OR maintenance = 1 OR absence <> 'none')))",
+                   MSK_DB_ARGS(MSK_DB_I(before_us)), NULL, error);
+
+    return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
 MskStoreResult

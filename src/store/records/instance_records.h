@@ -23,7 +23,8 @@ MskStoreResult msk_store_down_and_crashed(MskStore *self, GPtrArray **ret,
 MskStoreResult msk_store_down_list(MskStore *self, const char *host_uuid, GPtrArray **ret,
                                    GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_store_instance_records: the same for one host, with those at rest. */
+/** msk_store_instance_records: the same for one host, with those at rest. An instance that has
+ *  only a run gets one too. */
 MskStoreResult msk_store_instance_records(MskStore *self, const char *host_uuid, GPtrArray **ret,
                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
@@ -41,13 +42,8 @@ MskStoreResult msk_store_instance_record(MskStore *self, const char *host_uuid, 
                                          MskInstanceRecord **ret,
                                          GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_store_down_note: for what the engine has seen itself. @time_us: by its wall clock.
- *  Returns: DONE, NOT_FOUND (the host), LOST. */
-MskStoreResult msk_store_down_note(MskStore *self, const MskClaimRef *ref, const char *host_uuid,
-                                   const char *uuid, MskDownNotice notice, int64_t time_us,
-                                   GError **error) G_GNUC_WARN_UNUSED_RESULT;
-
-/** msk_store_instance_records_expire: removes those that have been at rest for @age_us.
+/** msk_store_instance_records_expire: removes those that have been at rest for @age_us, and runs
+ *  that ended that long ago.
  *  Returns: DONE. */
 MskStoreResult msk_store_instance_records_expire(MskStore *self, int64_t age_us,
                                                  GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -418,10 +418,11 @@ write_sender(MskDb *db, const Arrival *self, int64_t id, MskRecordTime now, GErr
     bool is_same_boot = last != NULL && g_str_equal(last->boot, check_in->boot);
     bool is_repeated = is_same_boot && last->counter == check_in->counter;
     const char *previous_boot = is_same_boot ? last->previous_boot : last != NULL ? last->boot : "";
-    MskCheckIn without_storage = *check_in;
+    MskCheckIn rest = *check_in; /* storages and runs have tables of their own */
 
-    without_storage.storage = NULL;
-    json_auto_t *json = msk_check_in_to_json(&without_storage);
+    rest.storage = NULL;
+    rest.runs = NULL;
+    json_auto_t *json = msk_check_in_to_json(&rest);
     g_autofree char *text = json_dumps(json, JSON_COMPACT);
 
     return msk_db_run(
@@ -521,8 +522,8 @@ write_change(MskDb *db, Arrival *self, MskRecordClock *clock, GError **error)
     MskCheckIn *check_in = self->check_in;
     const MskSenderRow *last = self->last;
     int64_t *id = &self->answer.sender_id;
-    bool has_report =
-        check_in->storage != NULL && self->host.uuid != NULL && self->answer.rival == NULL;
+    bool is_of_host = self->host.uuid != NULL && self->answer.rival == NULL;
+    bool has_report = check_in->storage != NULL && is_of_host;
     bool keeps_report =
         has_report && last != NULL && g_strcmp0(last->host_uuid, self->host.uuid) == 0;
 
@@ -534,6 +535,8 @@ write_change(MskDb *db, Arrival *self, MskRecordClock *clock, GError **error)
                                  clock->now, error) &&
            write_sender(db, self, *id, clock->now, error) &&
            (check_in->kind != MSK_SENDER_HOST_MONITOR || write_view(db, self, *id, error)) &&
+           (!is_of_host || check_in->runs->len == 0 ||
+            msk_store_write_runs(db, self->host.uuid, check_in->runs, clock->now, error)) &&
            (!has_report ||
             msk_store_write_storage_report(db, clock, self->host.uuid, check_in->storage, *id,
                                            &self->answer.changed, error));

@@ -52,6 +52,7 @@ static const struct {
      "deleted_at, id",
      {{"masakari_c_host_states", "host_uuid"},
       {"masakari_c_instance_records", "host_uuid"},
+      {"masakari_c_runs", "host_uuid"},
       {"masakari_c_storage_reports", "host_uuid"},
       {"masakari_c_device_checks", "host_uuid"},
       {"masakari_c_work", "host_uuid"},

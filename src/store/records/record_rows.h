@@ -15,6 +15,10 @@
 
 bool msk_rows_are_equal(const MskDbValue *one, const MskDbValue *other, size_t n_values);
 
+/* The columns of an MskRun in masakari_c_runs r. */
+#define MSK_RUN_COLUMNS "r.number, r.state, r.domain_id, r.changed_at"
+MskRun msk_rows_read_run(MskDbStatement *row, int first);
+
 /** msk_rows_read_restart: of the columns phase and own_stop, from column @first on. */
 MskInstanceState msk_rows_read_restart(MskDbStatement *row, int first);
 

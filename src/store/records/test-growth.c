@@ -88,8 +88,7 @@ drop(GPtrArray **rows)
 static bool
 note_crash(MskRecordChange *change, G_GNUC_UNUSED void *data)
 {
-    msk_instance_record_note(change->instance, &(MskInstanceNotice){.kind = MSK_NOTICE_CRASHED},
-                             change->now);
+    msk_instance_record_enter(change->instance, MSK_DOWN_WAITING, NULL, change->now);
     return true;
 }
 

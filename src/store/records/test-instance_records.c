@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/records/instance_records.h"
+#include "store/records/monitors.h"
 #include "store/tables/host_rows.h"
 #include "store/test_fixture.h"
 
@@ -40,13 +41,6 @@ read_row(World *self)
 }
 
 static MskStoreResult
-note(const World *self, MskDownNotice notice)
-{
-    return msk_store_down_note(self->fixture.store, NULL, self->host->uuid, INSTANCE, notice,
-                               g_get_real_time(), NULL);
-}
-
-static MskStoreResult
 change(const World *self, MskRecordChanger changer, void *data)
 {
     const MskRecordScope scope = {.host_uuid = self->host->uuid, .instance_uuid = INSTANCE};
@@ -64,46 +58,67 @@ enter(MskRecordChange *change, void *data)
 }
 
 static void
-test_notices(World *self, G_GNUC_UNUSED const void *data)
+check_in(const World *self, int64_t counter, MskRun run)
 {
-    static const struct {
-        MskDownNotice notices[4];
-        MskDownState state;
-        MskDownNeed need;
-    } cases[] = {
-        {{MSK_NOTICE_CRASHED}, MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_CRASH},
-        {{MSK_NOTICE_HAD_IO_ERRORS}, MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_ERRORS},
-        {{MSK_NOTICE_HOST_STOPPING}, MSK_DOWN_HOST_STOPPING, MSK_NEED_START_AFTER_BOOT},
-        {{MSK_NOTICE_HOST_STOPPING, MSK_NOTICE_HOST_BOOTED},
-         MSK_DOWN_WAITING,
-         MSK_NEED_START_AFTER_BOOT},
-        {{MSK_NOTICE_AUTOSTART_DUE, MSK_NOTICE_HOST_BOOTED}, MSK_DOWN_WAITING, MSK_NEED_AUTOSTART},
-        {{MSK_NOTICE_STORAGE_FAILED, MSK_NOTICE_STORAGE_RESTORED},
-         MSK_DOWN_WAITING,
-         MSK_NEED_RESUME},
-        {{MSK_NOTICE_STORAGE_FAILED, MSK_NOTICE_HOST_BOOTED},
-         MSK_DOWN_STORAGE_FAILED,
-         MSK_NEED_START_AFTER_BOOT},
-        {{MSK_NOTICE_STORAGE_FAILED, MSK_NOTICE_CRASHED, MSK_NOTICE_STORAGE_RESTORED},
-         MSK_DOWN_WAITING,
-         MSK_NEED_RESTART_AFTER_CRASH},
-        {{MSK_NOTICE_STORAGE_FAILED, MSK_NOTICE_HAD_IO_ERRORS, MSK_NOTICE_STORAGE_FAILED},
-         MSK_DOWN_STORAGE_FAILED,
-         MSK_NEED_RESTART_AFTER_ERRORS},
-    };
+    g_autoptr(MskCheckIn) one =
+        msk_check_in_new(MSK_SENDER_INSTANCE_MONITOR, self->host->name, "machine", "boot");
 
-    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
-        g_test_message("case %zu", i);
-        for (const MskDownNotice *notice = cases[i].notices; *notice != MSK_NOTICE_NONE; notice++) {
-            g_assert_cmpint(note(self, *notice), ==, MSK_STORE_DONE);
-        }
-        const MskInstanceRecord *row = read_row(self);
+    one->counter = counter;
+    msk_check_in_add_run(one, INSTANCE, run);
+    ASSERT_DONE(msk_store_check_in(self->fixture.store, one, NULL, NULL, error));
+}
 
-        g_assert_cmpint(row->state, ==, cases[i].state);
-        g_assert_cmpint(row->need, ==, cases[i].need);
-        g_assert_cmpint(change(self, enter, &(MskDownState){MSK_AT_REST}), ==, MSK_STORE_DONE);
+static MskInstanceRecord *
+read_record(const World *self)
+{
+    MskInstanceRecord *record = NULL;
+
+    ASSERT_DONE(
+        msk_store_instance_record(self->fixture.store, self->host->uuid, INSTANCE, &record, error));
+    return record;
+}
+
+static bool
+give_up(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    msk_instance_record_give_up(change->instance, true, change->now);
+    return true;
+}
+
+static void
+test_records_have_the_last_run(World *self, G_GNUC_UNUSED const void *data)
+{
+    g_autoptr(GPtrArray) all = NULL;
+
+    check_in(self, 1, (MskRun){7, MSK_RUN_RUNNING, 3, {100}});
+    ASSERT_DONE(msk_store_instance_records(self->fixture.store, self->host->uuid, &all, error));
+    g_assert_cmpuint(all->len, ==, 1);
+    g_assert_cmpint(msk_down_find(all, INSTANCE)->run.domain_id, ==, 3);
+
+    g_assert_cmpint(change(self, give_up, NULL), ==, MSK_STORE_DONE);
+    check_in(self, 2, (MskRun){7, MSK_RUN_HOST_DOWN, 3, {200}});
+    g_autoptr(MskInstanceRecord) ended = read_record(self);
+
+    g_assert_cmpint(ended->run.state, ==, MSK_RUN_HOST_DOWN);
+    g_assert_true(ended->is_given_up);
+
+    check_in(self, 3, (MskRun){8, MSK_RUN_RUNNING, 1, {50}});
+    g_autoptr(MskInstanceRecord) started = read_record(self);
+
+    g_assert_cmpint(started->run.number, ==, 8);
+    g_assert_false(started->is_given_up);
+}
+
+static void
+test_only_ended_runs_expire(World *self, G_GNUC_UNUSED const void *data)
+{
+    for (MskRunState state = MSK_RUN_RUNNING; state <= MSK_RUN_VANISHED; state++) {
+        check_in(self, state, (MskRun){7, state, 3, {100}});
+        ASSERT_DONE(msk_store_instance_records_expire(self->fixture.store, -G_USEC_PER_SEC, error));
+        g_autoptr(MskInstanceRecord) record = read_record(self);
+
+        g_assert_cmpint(record->run.number, ==, state == MSK_RUN_RUNNING ? 7 : 0);
     }
-    g_assert_null(read_row(self));
 }
 
 static bool
@@ -127,7 +142,7 @@ test_one_engine_takes_a_turn(World *self, G_GNUC_UNUSED const void *data)
 {
     g_autoptr(GPtrArray) notifications = NULL;
 
-    g_assert_cmpint(note(self, MSK_NOTICE_HOST_BOOTED), ==, MSK_STORE_DONE);
+    g_assert_cmpint(change(self, enter, &(MskDownState){MSK_DOWN_WAITING}), ==, MSK_STORE_DONE);
     g_assert_cmpuint(count_turns(self), ==, 0);
     g_assert_cmpint(change(self, enter, &(MskDownState){MSK_DOWN_RECOVERING}), ==, MSK_STORE_DONE);
     g_assert_cmpuint(count_turns(self), ==, 1);
@@ -148,7 +163,6 @@ test_rows_are_counted_and_explained(World *self, G_GNUC_UNUSED const void *data)
 {
     g_auto(MskHostOverview) overview = {0};
 
-    g_assert_cmpint(note(self, MSK_NOTICE_HOST_BOOTED), ==, MSK_STORE_DONE);
     g_assert_cmpint(change(self, enter, &(MskDownState){MSK_DOWN_WAITING}), ==, MSK_STORE_DONE);
     g_assert_cmpstr(msk_down_describe(read_row(self)), ==, "why");
     ASSERT_DONE(msk_store_host_overview(self->fixture.store, &overview, error));
@@ -163,7 +177,10 @@ int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
-    g_test_add("/instance_records/notices", World, NULL, set_up, test_notices, tear_down);
+    g_test_add("/instance_records/records_have_the_last_run", World, NULL, set_up,
+               test_records_have_the_last_run, tear_down);
+    g_test_add("/instance_records/only_ended_runs_expire", World, NULL, set_up,
+               test_only_ended_runs_expire, tear_down);
     g_test_add("/instance_records/one_engine_takes_a_turn", World, NULL, set_up,
                test_one_engine_takes_a_turn, tear_down);
     g_test_add("/instance_records/rows_are_counted_and_explained", World, NULL, set_up,

@@ -131,8 +131,7 @@ test_awaited_receipts_stay(Fixture *self, G_GNUC_UNUSED const void *data)
     add_notification(self, "instance", "failed", OLD);
     add_notification(self, "earlier", "failed", OLD);
     enter_state(self->store, NULL, host->uuid, MSK_HOST_EVACUATING);
-    ASSERT_DONE(
-        msk_store_down_note(self->store, NULL, host->uuid, INSTANCE, MSK_NOTICE_CRASHED, 1, error));
+    ASSERT_DONE(save_waiting(self->store, host->uuid, error));
     run_sql(self,
             "UPDATE notifications SET source_host_uuid = (SELECT uuid FROM hosts);"
             "UPDATE masakari_c_host_states SET notification_uuid = 'host', n_failed_attempts = 1;"
@@ -220,8 +219,7 @@ test_the_background_keeps_what_is_down(Fixture *self, G_GNUC_UNUSED const void *
     g_assert_cmpint(count(self, "masakari_c_events"), ==, 2);
 
     enter_state(self->store, NULL, host->uuid, MSK_HOST_IN_SERVICE);
-    ASSERT_DONE(
-        msk_store_down_note(self->store, NULL, host->uuid, INSTANCE, MSK_NOTICE_CRASHED, 1, error));
+    ASSERT_DONE(save_waiting(self->store, host->uuid, error));
     run_sql(self, "UPDATE masakari_c_host_states SET is_watched = 0");
     g_assert_cmpint(purge_in_background(self, 100), ==, 0);
 

@@ -1,22 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "store/records/instance_record.h"
+#include "engine/core/instance_notice.h"
+
+#include "engine/core/should_run.h"
 
 #define SECONDS(n) ((int64_t) (n) *G_USEC_PER_SEC)
 
 /* @receipt: (nullable) */
 static void
-note(MskInstanceRecord *record, MskDownNotice kind, int happened_s, int now_s, const char *receipt)
+note_run(MskInstanceRecord *record, MskDownNotice kind, int64_t run, int happened_s, int now_s,
+         const char *receipt)
 {
     const MskInstanceNotice notice = {.kind = kind,
-                                      .happened_at = {SECONDS(happened_s)},
+                                      .run = run,
                                       .generated_at = {SECONDS(happened_s)},
-                                      .received_at = {SECONDS(now_s)},
+                                      .arrived_at = {SECONDS(now_s)},
+                                      .happened_at = {SECONDS(happened_s)},
+                                      .began_at = {SECONDS(happened_s)},
                                       .notification_uuid = receipt};
 
-    msk_instance_record_note(record, &notice, (MskRecordTime){SECONDS(now_s)});
+    msk_note_from_monitor(record, &notice, (MskRecordTime){SECONDS(now_s)});
 }
 
-#define N(name) MSK_NOTICE_##name
+static void
+note(MskInstanceRecord *record, MskDownNotice kind, int happened_s, int now_s, const char *receipt)
+{
+    note_run(record, kind, 0, happened_s, now_s, receipt);
+}
+
+#define N(name)     MSK_NOTICE_##name
+#define WAITS(need) MSK_DOWN_WAITING, MSK_NEED_##need
 
 static void
 test_what_follows_from_notices(void)
@@ -69,35 +81,80 @@ test_what_follows_from_notices(void)
 }
 
 static void
-test_a_late_notice_does_not_overrule_what_happened_since(void)
+test_runs_order_the_notices(void)
 {
     static const struct {
         const char *what;
-        int stopped_s; /* in good order; 0: never */
-        int started_s; /* by the engine */
-        MskDownNotice notice;
-        bool is_stopped;
-        bool is_superseded;
+        struct {
+            MskDownNotice kind;
+            int64_t run;
+        } notices[4];
+        MskDownState state;
+        MskDownNeed need;
+        bool awaits_start;
     } cases[] = {
-        {"a stop before the crash", 90, 0, N(CRASHED), false, false},
-        {"a stop that has overtaken the crash", 110, 0, N(CRASHED), true, true},
-        {"a start before the I/O errors", 0, 99, N(HAD_IO_ERRORS), false, false},
-        {"a start after the hang", 0, 110, N(HANGS), false, true},
-        {"a host that boots with its clock behind", 110, 110, N(HOST_BOOTED), false, false},
+        {"a hard reboot, then a crash",
+         {{N(STOPPED), 7}, {N(CRASHED), 8}},
+         WAITS(RESTART_AFTER_CRASH),
+         true},
+        {"the stop of the reboot comes last",
+         {{N(CRASHED), 8}, {N(STOPPED), 7}},
+         WAITS(RESTART_AFTER_CRASH),
+         true},
+        {"a crash comes after the next run's stop",
+         {{N(STOPPED), 8}, {N(CRASHED), 7}},
+         MSK_AT_REST,
+         MSK_NEED_RESUME,
+         false},
+        {"a crash, a start and a stop",
+         {{N(CRASHED), 7}, {N(STOPPED), 8}},
+         WAITS(RESTART_AFTER_CRASH),
+         false},
+        {"it is started after a boot, and hangs",
+         {{N(HOST_BOOTED), 7}, {N(HANGS), 8}},
+         WAITS(RESTART_AFTER_HANG),
+         true},
+        {"an earlier run had the I/O errors",
+         {{N(STORAGE_FAILED), 8}, {N(HAD_IO_ERRORS), 7}},
+         WAITS(RESUME),
+         true},
+        {"without numbers a later stop wins",
+         {{N(CRASHED), 0}, {N(STOPPED), 0}},
+         WAITS(RESTART_AFTER_CRASH),
+         false},
+        {"and so does a later crash",
+         {{N(STOPPED), 0}, {N(CRASHED), 0}},
+         WAITS(RESTART_AFTER_CRASH),
+         true},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
         g_autoptr(MskInstanceRecord) record = msk_instance_record_new("h", "i");
 
         g_test_message("%s", cases[i].what);
-        if (cases[i].stopped_s != 0) {
-            note(record, N(STOPPED), cases[i].stopped_s, 115, NULL);
+        /* The monitor's clock runs backwards, which must not matter. */
+        for (int k = 0; cases[i].notices[k].kind != MSK_NOTICE_NONE; k++) {
+            note_run(record, cases[i].notices[k].kind, cases[i].notices[k].run, 100 - 10 * k,
+                     100 + k, NULL);
         }
-        record->started_at.us = SECONDS(cases[i].started_s);
-        note(record, cases[i].notice, 100, 120, NULL);
-        g_assert_cmpint(record->stopped_at.wall_us != 0, ==, cases[i].is_stopped);
-        g_assert_cmpint(record->is_superseded, ==, cases[i].is_superseded);
+        g_assert_cmpstr(msk_down_state_name(record->state), ==,
+                        msk_down_state_name(cases[i].state));
+        g_assert_cmpint(record->need, ==, cases[i].need);
+        g_assert_cmpint(msk_awaits_start(record), ==, cases[i].awaits_start);
     }
+}
+
+static void
+test_a_give_up_lasts_until_the_next_run(void)
+{
+    g_autoptr(MskInstanceRecord) record = msk_instance_record_new("h", "i");
+
+    note_run(record, N(CRASHED), 7, 100, 100, NULL);
+    msk_instance_record_give_up(record, false, (MskRecordTime){SECONDS(110)});
+    note_run(record, N(HOST_BOOTED), 7, 200, 200, NULL);
+    g_assert_cmpint(record->state, ==, MSK_AT_REST);
+    note_run(record, N(CRASHED), 8, 50, 300, NULL);
+    g_assert_true(msk_awaits_start(record));
 }
 
 static void
@@ -142,10 +199,10 @@ int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
-    g_test_add_func("/instance_record/notices", test_what_follows_from_notices);
-    g_test_add_func("/instance_record/late_notices",
-                    test_a_late_notice_does_not_overrule_what_happened_since);
-    g_test_add_func("/instance_record/attempts", test_attempts_belong_to_one_failure);
-    g_test_add_func("/instance_record/crash_loop", test_a_crash_loop_ends_after_a_minute);
+    g_test_add_func("/instance_notice/notices", test_what_follows_from_notices);
+    g_test_add_func("/instance_notice/runs", test_runs_order_the_notices);
+    g_test_add_func("/instance_notice/give_up", test_a_give_up_lasts_until_the_next_run);
+    g_test_add_func("/instance_notice/attempts", test_attempts_belong_to_one_failure);
+    g_test_add_func("/instance_notice/crash_loop", test_a_crash_loop_ends_after_a_minute);
     return g_test_run();
 }

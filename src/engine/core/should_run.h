@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * should_run: whether an instance that is down should run. A restart, the start after a boot, an
+ * evacuation and the forecast all ask this, and no other code decides it. Pure.
+ */
+
+#include "store/records/instance_record.h"
+#include "store/records/wish.h"
+
+/* What Nova or libvirt say of the instance. */
+typedef struct {
+    MskWish wish;
+    /* RUNNING: it was running when they last saw it; its host may have died since. CRASHED or
+     * STOPPED: libvirt knows how it has ended. UNKNOWN: it is off, and they do not say why. */
+    MskRunState shown;
+    /* When Nova last gave it a new QEMU process, by Nova's action log; 0 without Nova. */
+    MskWallTime started_at;
+    /* Nova has ended its process for a reboot or a rebuild, and that has failed or is still open.
+     */
+    bool is_interrupted;
+} MskBackendFacts;
+
+typedef enum { MSK_SHOULD_RUN, MSK_SHOULD_STAY_OFF, MSK_SHOULD_UNDECIDED } MskShould;
+
+typedef struct {
+    MskShould verdict;
+    const char *reason; /* (static) for operators; ends "... as " */
+} MskShouldRun;
+
+/** msk_should_run: @record: (nullable) NULL if nothing is known of the instance. */
+MskShouldRun msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts);
+
+/** msk_awaits_start: whether it is down and should run, by its record alone. @record: (nullable) */
+bool msk_awaits_start(const MskInstanceRecord *record);
+
+/** msk_is_failed_run_last: whether the failure in @record still describes the instance's last run:
+ *  nobody has started it since, and a guest that hung has not ended. */
+bool msk_is_failed_run_last(const MskInstanceRecord *record);
