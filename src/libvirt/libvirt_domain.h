@@ -2,20 +2,8 @@
 #pragma once
 
 /*
- * libvirt_domain: looks at, destroys and starts the domains of any number of libvirt daemons.
- *
- *   caller ──▶ slot of the daemon (bounded) ──▶ thread that makes the call ──▶ libvirtd
- *     └────────── waits, but not beyond the deadline ◀──────────┘
- *
- * A libvirt call cannot be cancelled. So each runs on a thread of its own, and a caller whose
- * deadline passes leaves it behind and drops the connection. While two calls to a daemon are left
- * behind, further ones fail at once: a daemon that hangs holds up neither its callers for long nor
- * those of other daemons. A listing has the time limit for each domain, and listings that are left
- * behind stop only further listings. A connection is opened when it is first needed, kept, and
- * opened anew after the daemon was restarted, or when opening it has taken far too long.
- *
- * Connections to other machines are probed while idle, through the default main context. Local
- * ones are not: an idle program sleeps.
+ * libvirt_domain: queries and requests for the domains of any number of libvirt daemons.
+ * daemon_pool.h has their time limits.
  *
  * Threads: any thread may call.
  * Errors, of every call: UNAVAILABLE the daemon is down, hangs or dropped the connection;
@@ -23,27 +11,8 @@
  * Source: libvirt 9.0 libvirt-domain.h, virterror.h.
  */
 
-#include "compute/server.h"
+#include "libvirt/daemon_pool.h"
 #include "libvirt/domain_xml.h"
-
-typedef struct MskLibvirt MskLibvirt;
-
-typedef struct {
-    unsigned call_timeout_ms;    /* from 1 */
-    unsigned max_calls_per_host; /* from 3; calls to one daemon at a time */
-} MskLibvirtOptions;
-
-MskLibvirt *msk_libvirt_new(const MskLibvirtOptions *options);
-/** msk_libvirt_free: @self: (nullable); no call may be under way. Calls that were left behind end
- *  by themselves. */
-void msk_libvirt_free(MskLibvirt *self);
-G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskLibvirt, msk_libvirt_free)
-
-/**
- * msk_libvirt_greet: connects to the daemon in the background, and logs when it cannot be reached
- * and when it was. A wrong URI should be heard of before a domain has died.
- */
-void msk_libvirt_greet(MskLibvirt *self, const char *uri);
 
 /**
  * msk_libvirt_get_domain:
@@ -97,12 +66,3 @@ bool msk_libvirt_has_job(MskLibvirt *self, const char *uri, const char *uuid, bo
 
 /** msk_libvirt_abort_job: @error: CONFLICT when it has none. */
 bool msk_libvirt_abort_job(MskLibvirt *self, const char *uri, const char *uuid, GError **error);
-
-/**
- * msk_libvirt_map_state:
- * @state, @reason: virDomainState and the reason that goes with it, of virDomainGetState.
- * @ret_stop_reason: (out) set for %MSK_VM_STOPPED, else %MSK_STOP_UNKNOWN.
- *
- * Pure. Returns: the state in Nova's words.
- */
-MskVmState msk_libvirt_map_state(int state, int reason, MskStopReason *ret_stop_reason);

@@ -8,7 +8,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/error.h"
+#include "libvirt/libvirt_codes.h"
 
 /* libvirt's own test driver is the daemon here; its domains live as long as the connection. */
 
