@@ -154,6 +154,7 @@ emit_event(Link *link, virDomainPtr domain, MskDomainEvent event)
         return;
     }
     event.uuid = uuid;
+    event.domain_id = (int) virDomainGetID(domain);
     event.name = virDomainGetName(domain);
     watch->callbacks->event(&event, watch->data);
 }
@@ -344,6 +345,7 @@ read_status(virDomainPtr domain, MskDomainStatus *ret)
     }
     *ret = (MskDomainStatus){
         .name = g_strdup(virDomainGetName(domain)),
+        .domain_id = (int) virDomainGetID(domain),
         .active = active,
         .crashed = active && state == VIR_DOMAIN_CRASHED,
         .paused_by_io_error = state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR,

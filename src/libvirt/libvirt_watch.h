@@ -86,6 +86,7 @@ typedef struct {
     MskDomainEventId id;
     int type;         /* of a lifecycle event: MskLifecycle; of others their action; else -1 */
     int detail;       /* of a lifecycle event; else -1 */
+    int domain_id;    /* -1 if the domain has no QEMU */
     const char *uuid; /* lower case with dashes; valid for the call */
     const char *name; /* valid for the call */
     const char *disk; /* (nullable) the alias of the disk of an IO_ERROR; valid for the call */
@@ -94,8 +95,9 @@ typedef struct {
 typedef struct {
     char uuid[37];
     char *name;
-    bool active;  /* has a QEMU: running, paused, crashed and kept, … */
-    bool crashed; /* when active: its guest has crashed, and it is kept */
+    int domain_id; /* when active */
+    bool active;   /* has a QEMU: running, paused, crashed and kept, … */
+    bool crashed;  /* when active: its guest has crashed, and it is kept */
     bool paused_by_io_error;
     bool migrating;          /* when active: its guest is not here yet, or not any more */
     MskShutoffReason reason; /* when not active */

@@ -6,7 +6,8 @@
 Without an address it is 127.0.0.1. With a certificate it speaks TLS; with a CA for clients it wants
 a certificate from them.
 
-Each POST is one line of DIRECTORY/posts.jsonl: {"t", "status", "path", "token", "agent", "body"}.
+Each POST is one line of DIRECTORY/posts.jsonl: {"t", "status", "path", "token", "agent", "run",
+"body"}.
 What it answers is in DIRECTORY/mode, read at each request: a list of words, one for each POST that
 comes, of which the last one stays. A word is a status such as 202 or 409, "maintenance" (409 for
 a host on maintenance), "hang" (no answer), "die" (breaks off within the answer), "garbage" (no
@@ -68,7 +69,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif word == "hang":
             time.sleep(3600)
         else:
-            self.answer(int(word or "200"), b'{"check_in": {"status": "ok"}}')
+            verdict = {"status": "ok", "host": json.loads(body)["check_in"]["hostname"]}
+            self.answer(int(word or "200"), json.dumps({"check_in": verdict}).encode())
 
     def do_POST(self):
         """A notification."""
@@ -83,6 +85,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                                   "token": self.headers.get("X-Auth-Token"),
                                   "type": self.headers.get("Content-Type"),
                                   "agent": self.headers.get("User-Agent"),
+                                  "run": self.headers.get("X-Masakari-Run"),
                                   "body": json.loads(body)}) + "\n")
         if word == "maintenance":
             said = "Notification is ignored as the host is already under maintenance."

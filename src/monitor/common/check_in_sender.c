@@ -12,6 +12,10 @@ enum {
     RETRY_MS = 5000,
     ROUTE_RETRY_LAST_MS = 300000,
     SHORTENED_MS = 600000,
+    MAX_BODY_BYTES = 114688, /* the default of [oslo_middleware] max_request_body_size */
+    RUN_BYTES = 144,         /* no run is longer */
+    SPARE_BYTES = 2048,      /* for what state_of() leaves out, other than the runs */
+    LEAST_RUNS = 20,
 };
 
 typedef enum { POST_CHECK_IN, POST_STORAGE_REPORT, POST_LAST } PostKind;
@@ -19,6 +23,7 @@ typedef enum { POST_CHECK_IN, POST_STORAGE_REPORT, POST_LAST } PostKind;
 struct MskCheckInSender {
     MskNotifier *notifier;
     MskDescribeFunc describe;
+    MskAcknowledgedFunc acknowledged;
     void *data;
     MskSenderKind kind;
 
@@ -32,6 +37,7 @@ struct MskCheckInSender {
     int64_t due_mono_us; /* of the next post, changed or not */
     MskHttpCall *call;   /* (nullable) */
     PostKind posting;
+    MskCheckIn *posted;   /* (nullable) the last check-in that was sent */
     int64_t next_mono_us; /* becomes due_mono_us if that post succeeds */
 
     unsigned route_retry_ms; /* 0 unless the API lacks the route */
@@ -74,7 +80,8 @@ storage_report_body(const MskCheckIn *check_in)
     return json_dumps(body, JSON_COMPACT);
 }
 
-/* Returns: (transfer full) a digest of all that does not change with time alone. */
+/* Returns: (transfer full) the JSON of all that does not change with time alone, without the runs.
+ */
 static char *
 state_of(const MskCheckIn *check_in)
 {
@@ -84,9 +91,15 @@ state_of(const MskCheckIn *check_in)
     for (size_t i = 0; i < json_array_size(storages); i++) {
         (void) json_object_del(json_array_get(storages, i), "seconds"); /* each has it */
     }
-    g_autofree char *text = json_dumps(json, JSON_COMPACT);
+    (void) json_object_del(json, "runs"); /* if it has any */
+    return json_dumps(json, JSON_COMPACT);
+}
 
-    return g_compute_checksum_for_string(G_CHECKSUM_SHA256, text, -1);
+static void
+limit_runs(MskCheckIn *check_in, int64_t room_bytes)
+{
+    g_array_set_size(check_in->runs,
+                     (unsigned) MIN(check_in->runs->len, MAX(room_bytes / RUN_BYTES, LEAST_RUNS)));
 }
 
 static void
@@ -94,6 +107,7 @@ shorten(MskCheckIn *check_in)
 {
     g_clear_pointer(&check_in->storage, msk_storage_report_free);
     g_array_set_size(check_in->hosts, 0);
+    limit_runs(check_in, 0);
     msk_check_in_add_problem(check_in, MSK_PROBLEM_LIMITED,
                              "its list of storages or hosts is too large for the API",
                              "raise [oslo_middleware] max_request_body_size in masakari.conf");
@@ -136,6 +150,11 @@ take_verdict(MskCheckInSender *self, const MskHttpAnswer *answer)
         log_info("checked in for host %s", verdict.host);
     } else if (self->is_failing || self->route_retry_ms != 0) {
         log_info("the API accepts this monitor's check-ins again");
+    }
+    if (verdict.problem == NULL && verdict.host != NULL) {
+        self->acknowledged(self->posted, self->data);
+    } else if (self->posted->runs->len > 0) {
+        self->has_changed = true; /* the API reads the runs only if the counter has risen */
     }
     g_free(self->name_problem);
     g_free(self->host);
@@ -307,6 +326,7 @@ post_if_due(MskCheckInSender *self)
     bool has_changed = self->has_changed || g_strcmp0(state, self->state) != 0;
     bool has_route = now_mono_us >= self->route_mono_us;
 
+    limit_runs(check_in, MAX_BODY_BYTES - SPARE_BYTES - (int64_t) strlen(state));
     self->kind = check_in->kind;
     self->needs_review = false;
     self->has_changed = false;
@@ -323,6 +343,8 @@ post_if_due(MskCheckInSender *self)
     }
     if (has_route) {
         post(self, POST_CHECK_IN, msk_check_in_body(check_in), check_in->interval_s);
+        msk_check_in_free(self->posted);
+        self->posted = g_steal_pointer(&check_in);
     } else if (check_in->storage != NULL && !self->lacks_storage_route) {
         post(self, POST_STORAGE_REPORT, storage_report_body(check_in),
              storage_interval_s(check_in->storage));
@@ -387,12 +409,14 @@ msk_check_in_sender_is_busy(const MskCheckInSender *self)
 }
 
 MskCheckInSender *
-msk_check_in_sender_new(MskNotifier *notifier, MskDescribeFunc describe, void *data)
+msk_check_in_sender_new(MskNotifier *notifier, MskDescribeFunc describe,
+                        MskAcknowledgedFunc acknowledged, void *data)
 {
     MskCheckInSender *self = g_new0(MskCheckInSender, 1);
 
     self->notifier = notifier;
     self->describe = describe;
+    self->acknowledged = acknowledged;
     self->data = data;
     self->due_mono_us = after_ms(GATHER_MS);
     plan(self);
@@ -407,6 +431,7 @@ msk_check_in_sender_free(MskCheckInSender *self)
     }
     g_clear_handle_id(&self->timer, g_source_remove);
     g_clear_pointer(&self->call, msk_http_call_cancel);
+    msk_check_in_free(self->posted);
     g_free(self->state);
     g_free(self->name_problem);
     g_free(self->host);

@@ -12,6 +12,9 @@
  *   413            again without its long lists, and with a problem that says so
  *   anything else  again within 5 s, also if there is no answer for 10 s
  *
+ * A check-in has as many of the described runs as fit into a request of the default size. Runs are
+ * not compared with the last ones: the monitor says when they have changed, or are left to send.
+ *
  * A check-in is not spooled, as only the present state counts. It is sent from the main loop, so a
  * monitor that hangs there is silent.
  *
@@ -25,11 +28,13 @@ typedef struct MskCheckInSender MskCheckInSender;
 
 /** MskDescribeFunc: Returns: (transfer full) the present state, without counter and clock. */
 typedef MskCheckIn *(*MskDescribeFunc)(void *data);
+/** MskAcknowledgedFunc: the API has stored @check_in, which has the runs that were sent. */
+typedef void (*MskAcknowledgedFunc)(const MskCheckIn *check_in, void *data);
 
 /** msk_check_in_sender_new: @notifier: has the connection. It is freed before the main loop runs
  *  again after msk_check_in_sender_free(). */
 MskCheckInSender *msk_check_in_sender_new(MskNotifier *notifier, MskDescribeFunc describe,
-                                          void *data);
+                                          MskAcknowledgedFunc acknowledged, void *data);
 /** msk_check_in_sender_free: @self: (nullable) */
 void msk_check_in_sender_free(MskCheckInSender *self);
 

@@ -341,6 +341,16 @@ describe(void *data)
 }
 
 static void
+acknowledged(const MskCheckIn *check_in, void *data)
+{
+    const MskMonitor *self = data;
+
+    if (self->kind->acknowledged != NULL) {
+        self->kind->acknowledged(self->watch, check_in);
+    }
+}
+
+static void
 say_goodbye(MskMonitor *self)
 {
     MskCheckIn *last = introduce(self);
@@ -376,7 +386,7 @@ msk_monitor_new(const MskMonitorKind *kind, MskConfig *config, GError **error)
     if (!open_notifier(self, config, error)) {
         return NULL;
     }
-    self->check_ins = msk_check_in_sender_new(self->notifier, describe, self);
+    self->check_ins = msk_check_in_sender_new(self->notifier, describe, acknowledged, self);
     if (!kind->releases) {
         self->release_source = g_timeout_add(RELEASE_MS, on_release, self);
     }

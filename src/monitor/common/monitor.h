@@ -66,6 +66,9 @@ typedef struct {
      *  block. The monitor calls msk_monitor_review() when that may have changed. */
     void (*describe)(void *watch, MskCheckIn *check_in);
 
+    /** acknowledged: (nullable) the API has stored @check_in for this host. */
+    void (*acknowledged)(void *watch, const MskCheckIn *check_in);
+
     /** settled: (nullable) the API accepted the report, or has it already. */
     void (*settled)(const MskReport *report, void *watch);
 

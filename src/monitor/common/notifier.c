@@ -425,7 +425,7 @@ on_posted(const MskHttpAnswer *answer, const GError *error, void *data)
 static char **
 headers_of(const MskApiTarget *target)
 {
-    char **headers = g_new0(char *, 5); /* one more may be added */
+    char **headers = g_new0(char *, 6); /* two more may be added */
 
     headers[0] = g_strdup("Content-Type: application/json");
     headers[1] = g_strdup("Accept: application/json");
@@ -473,6 +473,7 @@ send_entry(MskNotifier *self, MskSpoolEntry *entry, MskApiTarget *target)
     }
     if (!g_str_equal(entry->report->type, "COMPUTE_HOST")) { /* it is about this host */
         headers[g_strv_length(headers)] = g_strdup(self->sender_header);
+        headers[g_strv_length(headers)] = msk_report_run_header(entry->report);
         if (g_strcmp0(entry->report->hostname, self->previous_hostname) == 0) {
             g_free(entry->report->hostname);
             entry->report->hostname = g_strdup(self->hostname);

@@ -8,6 +8,8 @@
  *    "notification": {"type": s, "hostname": s, "generated_time": s, "payload": {…}}}
  *
  * "notification" and what it holds is the body of POST /notifications.
+ * Earlier releases reject a file with further keys, and have to send what waits after a downgrade.
+ * So the run is appended to "incident", which they only compare: ";run=N" or ";domain=N".
  * Pure; any thread.
  * Source: upstream masakarimonitors/ha/masakari.py; generated_time as Python's str of a UTC time.
  */
@@ -26,6 +28,8 @@ typedef struct {
     char *hostname;
     int64_t generated_us; /* UTC since the epoch */
     char *payload;        /* a JSON object */
+    int64_t run;          /* the number of the instance's run; 0: not known */
+    int domain_id;        /* without that, libvirt's ID of the domain; 0 or less: not known */
 } MskReport;
 
 /* Whether what a delayed report says is still so. */
@@ -50,6 +54,9 @@ void msk_report_follow_clock(MskReport *self, int64_t step_us);
 
 /** msk_report_body: Returns: (transfer full) JSON text to post. */
 char *msk_report_body(const MskReport *self);
+
+/** msk_report_run_header: Returns: (transfer full) (nullable) the whole line of MSK_RUN_HEADER. */
+char *msk_report_run_header(const MskReport *self);
 
 /**
  * msk_report_make_plain: removes the payload fields that an older API refuses with 400. For an

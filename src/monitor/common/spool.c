@@ -311,7 +311,8 @@ is_known(const MskSpool *self, const MskReport *report)
         if (!g_str_equal(entry->report->subject, report->subject)) {
             continue;
         }
-        if (entry->is_outdated || entry->report->says_down != report->says_down) {
+        if (entry->is_outdated || entry->report->says_down != report->says_down ||
+            entry->report->run != report->run || entry->report->domain_id != report->domain_id) {
             return false; /* the state has changed in between */
         }
         if (!entry->in_flight && g_str_equal(entry->report->payload, report->payload)) {

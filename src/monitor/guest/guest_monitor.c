@@ -240,6 +240,7 @@ report(GuestMonitor *self, const Guest *guest)
                                 "instance_uuid", guest->uuid, "vir_domain_event", "STOPPED_FAILED");
     MskReport *item = msk_monitor_new_report(self->monitor, "VM", guest->uuid, payload);
 
+    item->domain_id = guest->id;
     item->vital = true;
     item->says_down = true;
     (void) msk_monitor_report(self->monitor, item); /* it may already be spooled */

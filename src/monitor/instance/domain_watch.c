@@ -137,7 +137,10 @@ arm(MskDomainWatch *self, unsigned *source, unsigned delay_ms, GSourceFunc callb
 void
 msk_domain_watch_step(MskDomainWatch *self, const MskLifeInput *input)
 {
-    MskLifeOutput output = msk_life_step(&self->life, input);
+    MskLifeInput dated = *input;
+
+    dated.now.wall_us = g_get_real_time();
+    MskLifeOutput output = msk_life_step(&self->life, self->last_run, &dated);
 
     if ((output.actions & MSK_LIFE_DO_UNWATCH) != 0) {
         unwatch(self);
@@ -162,13 +165,14 @@ msk_domain_watch_step(MskDomainWatch *self, const MskLifeInput *input)
 
 MskDomainWatch *
 msk_domain_watch_new(const char *uuid, const char *name, const MskQemuPlace *place,
-                     MskDomainWatchOutput output, void *data)
+                     int64_t *last_run, MskDomainWatchOutput output, void *data)
 {
     MskDomainWatch *self = g_new0(MskDomainWatch, 1);
 
     (void) g_strlcpy(self->uuid, uuid, sizeof(self->uuid)); /* a UUID fits */
     self->name = g_strdup(name);
     self->place = *place;
+    self->last_run = last_run;
     self->output = output;
     self->data = data;
     self->pidfd = -1;
@@ -210,6 +214,7 @@ msk_domain_watch_listed_active(MskDomainWatch *self, const MskDomainStatus *stat
 
     msk_domain_watch_step(
         self, &(MskLifeInput){.kind = MSK_LIFE_LISTED_ACTIVE,
+                              .domain_id = status->domain_id,
                               .crashed = status->crashed,
                               .migrating = status->migrating,
                               .first_start = first_start,

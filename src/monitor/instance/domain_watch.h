@@ -25,12 +25,13 @@ typedef struct {
 struct MskDomainWatch {
     char uuid[37];
     char *name;
-    MskLife life;
+    MskDomainLife life;
     MskProcessId process;    /* the last QEMU; pid 0: none was found */
     int64_t since_us;        /* UTC; when this life was first seen */
     int64_t touched_mono_us; /* time of the last event; older listings are ignored */
 
     MskQemuPlace place;
+    int64_t *last_run;
     MskDomainWatchOutput output;
     void *data;
     int pidfd; /* -1: none */
@@ -40,9 +41,9 @@ struct MskDomainWatch {
     unsigned reason_source;
 };
 
-/** msk_domain_watch_new: @place: copied. */
+/** msk_domain_watch_new: @place: copied. @last_run: of the host; outlives the watch. */
 MskDomainWatch *msk_domain_watch_new(const char *uuid, const char *name, const MskQemuPlace *place,
-                                     MskDomainWatchOutput output, void *data);
+                                     int64_t *last_run, MskDomainWatchOutput output, void *data);
 /** msk_domain_watch_free: @self: (nullable) */
 void msk_domain_watch_free(MskDomainWatch *self);
 

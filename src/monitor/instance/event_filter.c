@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "monitor/instance/event_filter.h"
 
+#include "base/vm_events.h"
+
 /* What an event does not have is -1, as in upstream's table. */
 #define NONE (-1)
 
@@ -83,5 +85,7 @@ msk_event_is_vital(const char *vir_domain_event)
 {
     return msk_event_says_down(vir_domain_event) ||
            g_str_equal(vir_domain_event, MSK_EVENT_CRASHED_PANICKED) ||
-           g_str_equal(vir_domain_event, "IO_ERROR_REPORT");
+           g_str_equal(vir_domain_event, MSK_VM_EVENT_HAD_IO_ERRORS) ||
+           g_str_equal(vir_domain_event, MSK_VM_EVENT_HOST_STOPPING) ||
+           g_str_equal(vir_domain_event, MSK_VM_EVENT_HOST_BOOTED);
 }

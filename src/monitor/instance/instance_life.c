@@ -1,8 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "monitor/instance/instance_life.h"
 
+#include "base/vm_events.h"
+
 #include <signal.h>
 #include <sys/wait.h>
+
+static const MskEventNames host_stopping = {MSK_EVENT_LIFECYCLE, MSK_VM_EVENT_HOST_STOPPING};
+static const MskEventNames host_booted = {MSK_EVENT_LIFECYCLE, MSK_VM_EVENT_HOST_BOOTED};
+
+bool
+msk_life_is_open(const MskDomainLife *life)
+{
+    return life->phase == MSK_LIFE_RUNNING || life->phase == MSK_LIFE_ENDED;
+}
 
 static const MskEventNames *
 stopped(MskStopped detail)
@@ -39,16 +50,40 @@ exited_cleanly(const MskProcessEnd *end)
     return end->known && WIFEXITED(end->wait_status) && WEXITSTATUS(end->wait_status) == 0;
 }
 
+/* The steps only set the state of the run. msk_life_step() numbers a run that has none yet. */
 static MskLifeOutput
-begin(MskLife *life, bool elsewhere)
+begin(MskDomainLife *life, bool elsewhere)
 {
-    *life = (MskLife){.phase = MSK_LIFE_RUNNING, .elsewhere = elsewhere};
+    *life = (MskDomainLife){.phase = MSK_LIFE_RUNNING, .elsewhere = elsewhere};
     return (MskLifeOutput){.actions = MSK_LIFE_DO_WATCH | MSK_LIFE_DO_SAVE};
+}
+
+static void
+end_run(MskDomainLife *life, MskStopped detail)
+{
+    bool failed = detail == MSK_STOPPED_FAILED || detail == MSK_STOPPED_CRASHED;
+
+    if (life->elsewhere) {
+        /* An incoming migration that has failed was never a run. */
+        life->run.state = life->run.number != 0 ? MSK_RUN_MIGRATED : MSK_RUN_UNKNOWN;
+        return;
+    }
+    if (failed && life->reported) {
+        return;
+    }
+    /* The monitor has missed the start of this process, unless libvirt repeats a known stop. */
+    if (life->phase == MSK_LIFE_NONE || (life->phase == MSK_LIFE_DOWN && failed)) {
+        life->run = (MskRun){0};
+    }
+    life->run.state = failed                           ? MSK_RUN_CRASHED
+                      : detail == MSK_STOPPED_MIGRATED ? MSK_RUN_MIGRATED
+                      : life->host_stopping            ? MSK_RUN_HOST_DOWN
+                                                       : MSK_RUN_STOPPED;
 }
 
 /* The domain has stopped for this reason, according to libvirt's event or listing. */
 static MskLifeOutput
-finish(MskLife *life, MskStopped detail)
+finish(MskDomainLife *life, MskStopped detail)
 {
     MskLifeOutput output = {.actions = MSK_LIFE_DO_UNWATCH | MSK_LIFE_DO_SAVE};
     bool failed = detail == MSK_STOPPED_FAILED || detail == MSK_STOPPED_CRASHED;
@@ -63,13 +98,17 @@ finish(MskLife *life, MskStopped detail)
     } else if (!life->reported) {
         output.report = stopped(detail);
     }
-    *life = (MskLife){.phase = MSK_LIFE_DOWN, .reported = failed};
+    end_run(life, detail);
+    *life = (MskDomainLife){.phase = MSK_LIFE_DOWN,
+                            .reported = failed,
+                            .host_stopping = life->host_stopping,
+                            .run = life->run};
     return output;
 }
 
 /* By an event of libvirt, or by its list. */
 static unsigned
-set_elsewhere(MskLife *life, bool elsewhere)
+set_elsewhere(MskDomainLife *life, bool elsewhere)
 {
     if (life->phase != MSK_LIFE_RUNNING || life->elsewhere == elsewhere) {
         return 0;
@@ -79,7 +118,7 @@ set_elsewhere(MskLife *life, bool elsewhere)
 }
 
 static MskLifeOutput
-step_lifecycle(MskLife *life, const MskLifeInput *input)
+step_lifecycle(MskDomainLife *life, const MskLifeInput *input)
 {
     MskLifeOutput output = {.report = msk_event_filter(input->id, input->type, input->detail)};
 
@@ -125,7 +164,7 @@ step_lifecycle(MskLife *life, const MskLifeInput *input)
 }
 
 static MskLifeOutput
-step_grace_over(MskLife *life, const MskProcessEnd *end)
+step_grace_over(MskDomainLife *life, const MskProcessEnd *end)
 {
     MskLifeOutput output = {0};
 
@@ -138,6 +177,7 @@ step_grace_over(MskLife *life, const MskProcessEnd *end)
     }
     if (was_killed(&life->end) && !life->stop_requested && !life->panicked && !life->elsewhere) {
         life->reported = true;
+        life->run.state = MSK_RUN_CRASHED;
         output.report = stopped(MSK_STOPPED_FAILED);
         output.actions = MSK_LIFE_DO_SAVE;
     }
@@ -145,7 +185,7 @@ step_grace_over(MskLife *life, const MskProcessEnd *end)
 }
 
 static MskLifeOutput
-step_process_ended(MskLife *life, const MskProcessEnd *end)
+step_process_ended(MskDomainLife *life, const MskProcessEnd *end)
 {
     if (life->phase != MSK_LIFE_RUNNING) {
         return (MskLifeOutput){0};
@@ -156,7 +196,7 @@ step_process_ended(MskLife *life, const MskProcessEnd *end)
 }
 
 static MskLifeOutput
-step_panic_over(MskLife *life)
+step_panic_over(MskDomainLife *life)
 {
     if (!life->panicked || life->phase == MSK_LIFE_DOWN) {
         return (MskLifeOutput){0};
@@ -170,7 +210,7 @@ step_panic_over(MskLife *life)
 
 /* Handles a guest panic that is first seen in a listing, not in an event. */
 static unsigned
-notice_panic(MskLife *life, const MskLifeInput *input)
+notice_panic(MskDomainLife *life, const MskLifeInput *input)
 {
     if (!input->crashed || life->panicked || life->panic_reported) {
         return 0;
@@ -182,17 +222,20 @@ notice_panic(MskLife *life, const MskLifeInput *input)
 }
 
 static MskLifeOutput
-step_listed_active(MskLife *life, const MskLifeInput *input)
+step_listed_active(MskDomainLife *life, const MskLifeInput *input)
 {
     MskLifeOutput output;
     bool missed =
         life->phase == MSK_LIFE_RUNNING || (life->phase == MSK_LIFE_ENDED && !life->reported);
+    /* In a container, the monitor may not see the processes. */
+    bool is_new = input->new_process || (input->domain_id > 0 && life->run.domain_id > 0 &&
+                                         input->domain_id != life->run.domain_id);
 
-    if (life->phase == MSK_LIFE_RUNNING && !input->new_process) {
+    if (life->phase == MSK_LIFE_RUNNING && !is_new) {
         return (MskLifeOutput){.actions = notice_panic(life, input) |
                                           set_elsewhere(life, input->migrating)};
     }
-    if (life->phase == MSK_LIFE_ENDED && !input->new_process) {
+    if (life->phase == MSK_LIFE_ENDED && !is_new) {
         /* libvirt has not noticed yet. */
         return (MskLifeOutput){.actions = MSK_LIFE_DO_ARM_REASON};
     }
@@ -204,7 +247,7 @@ step_listed_active(MskLife *life, const MskLifeInput *input)
 
 /* A restarted libvirtd calls every dead QEMU "crashed", so prefer what the monitor saw. */
 static MskLifeOutput
-finish_failed(MskLife *life)
+finish_failed(MskDomainLife *life)
 {
     if (life->panicked) {
         return finish(life, MSK_STOPPED_CRASHED);
@@ -216,7 +259,7 @@ finish_failed(MskLife *life)
 }
 
 static MskLifeOutput
-finish_unknown(MskLife *life)
+finish_unknown(MskDomainLife *life)
 {
     MskLifeOutput output;
 
@@ -228,11 +271,12 @@ finish_unknown(MskLife *life)
     }
     output = finish(life, MSK_STOPPED_SAVED); /* a stop that is not reported */
     output.note = MSK_LIFE_NOTE_UNKNOWN_END;
+    life->run.state = life->host_stopping ? MSK_RUN_HOST_DOWN : MSK_RUN_VANISHED;
     return output;
 }
 
 static MskLifeOutput
-step_listed_down(MskLife *life, const MskLifeInput *input)
+step_listed_down(MskDomainLife *life, const MskLifeInput *input)
 {
     if (life->phase == MSK_LIFE_NONE) {
         /* Without saved state, report only a domain that crashed since libvirtd started and that
@@ -267,8 +311,41 @@ step_listed_down(MskLife *life, const MskLifeInput *input)
     }
 }
 
+/* A domain that was being stopped, had crashed or had left was not taken down by its host. */
+static bool
+goes_down_with_host(const MskDomainLife *life)
+{
+    return msk_life_is_open(life) && !life->stop_requested && !life->reported && !life->elsewhere;
+}
+
 static MskLifeOutput
-step(MskLife *life, const MskLifeInput *input)
+step_host_stopping(MskDomainLife *life)
+{
+    if (life->host_stopping || !goes_down_with_host(life)) {
+        return (MskLifeOutput){0};
+    }
+    life->host_stopping = true;
+    return (MskLifeOutput){.report = &host_stopping};
+}
+
+static MskLifeOutput
+step_host_booted(MskDomainLife *life)
+{
+    MskLifeOutput output = {.actions = MSK_LIFE_DO_SAVE};
+
+    if (goes_down_with_host(life)) {
+        life->run.state = MSK_RUN_HOST_DOWN;
+        output.report = &host_booted;
+        output.is_found_late = true;
+    } else if (msk_life_is_open(life)) {
+        end_run(life, life->reported ? MSK_STOPPED_FAILED : MSK_STOPPED_SHUTDOWN);
+    }
+    *life = (MskDomainLife){.run = life->run};
+    return output;
+}
+
+static MskLifeOutput
+step(MskDomainLife *life, const MskLifeInput *input)
 {
     MskLifeOutput output = {0};
 
@@ -302,19 +379,46 @@ step(MskLife *life, const MskLifeInput *input)
         output = step_listed_down(life, input);
         output.is_found_late = true;
         return output;
+    case MSK_LIFE_HOST_STOPPING:
+        return step_host_stopping(life);
+    case MSK_LIFE_HOST_BOOTED:
+        return step_host_booted(life);
     default:
         g_assert_not_reached();
     }
 }
 
-MskLifeOutput
-msk_life_step(MskLife *life, const MskLifeInput *input)
+/* The wall clock keeps the numbers growing even if the saved state is lost. */
+static void
+number_run(MskDomainLife *life, int64_t *last_run, const MskLifeInput *input)
 {
-    bool was_elsewhere = life->elsewhere;
+    MskRun *run = &life->run;
+
+    if (life->phase == MSK_LIFE_RUNNING && input->domain_id > 0) {
+        run->domain_id = input->domain_id;
+    }
+    if (life->phase == MSK_LIFE_RUNNING && !life->elsewhere && run->state == MSK_RUN_UNKNOWN) {
+        run->state = MSK_RUN_RUNNING;
+    }
+    if (run->state != MSK_RUN_UNKNOWN && run->number == 0) {
+        run->number = *last_run = MAX(*last_run + 1, input->now.wall_us / 1000);
+    }
+}
+
+MskLifeOutput
+msk_life_step(MskDomainLife *life, int64_t *last_run, const MskLifeInput *input)
+{
+    const MskDomainLife before = *life;
     MskLifeOutput output = step(life, input);
 
-    if (was_elsewhere) {
+    if (before.elsewhere) {
         output.report = NULL;
+    }
+    number_run(life, last_run, input);
+    if (life->run.number != 0 &&
+        (life->run.number != before.run.number || life->run.state != before.run.state)) {
+        life->run.changed_at = input->now;
+        output.actions |= MSK_LIFE_DO_SAVE | MSK_LIFE_DO_CHECK_IN;
     }
     return output;
 }

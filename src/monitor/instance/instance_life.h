@@ -24,6 +24,17 @@
  * (STARTED/MIGRATED, and no RESUMED since), and on the source after the handover
  * (SUSPENDED/MIGRATED, and no RESUMED since).
  *
+ * Each life is a run (store/records/run.h), which is numbered here. A QEMU that waits for an
+ * incoming migration gets its number when the guest has arrived. The run ends as:
+ *
+ *   CRASHED     QEMU was killed, or libvirt says that it failed or that its guest panicked
+ *   STOPPED     it was shut down, destroyed or saved
+ *   MIGRATED    its guest runs on another host
+ *   HOST_DOWN   it was stopped after its host had begun to shut down, or ran until a boot
+ *   VANISHED    neither the process, libvirt nor the domain's log gives a reason
+ *
+ * libvirt's reason corrects an end that was concluded from the pidfd.
+ *
  * Pure: no I/O, no clock, no shared state; any thread.
  * Source: measured with libvirt 9.0 (docs/reference/instancemonitor.md), upstream
  * instancemonitor/instance.py for what is reported.
@@ -31,10 +42,11 @@
 
 #include "libvirt/libvirt_watch.h"
 #include "monitor/instance/event_filter.h"
+#include "store/records/run.h"
 #include "system/pidfd.h"
 
 typedef enum {
-    MSK_LIFE_NONE, /* never seen running */
+    MSK_LIFE_NONE, /* not seen running since the host booted */
     MSK_LIFE_RUNNING,
     MSK_LIFE_ENDED,
     MSK_LIFE_DOWN,
@@ -47,8 +59,10 @@ typedef struct {
     bool elsewhere;      /* its guest runs on another host: not here yet, or not any more */
     bool panicked;       /* the guest's kernel panicked; not yet reported */
     bool panic_reported; /* the panic of a preserved guest needs no further notification */
+    bool host_stopping;  /* it was running when its host began to shut down */
     MskProcessEnd end;
-} MskLife;
+    MskRun run; /* its present or last one; number 0: none */
+} MskDomainLife;
 
 typedef enum {
     MSK_LIFE_EVENT,          /* libvirt's event: id, type, detail */
@@ -61,10 +75,14 @@ typedef enum {
                                 one watched so far */
     MSK_LIFE_LISTED_DOWN,    /* libvirt's list: shut off, or not there: reason, autostart,
                                 first_start */
+    MSK_LIFE_HOST_STOPPING,  /* the host has begun to shut down; comes before the domain's stop */
+    MSK_LIFE_HOST_BOOTED,    /* the state was saved before the host's last boot */
 } MskLifeInputKind;
 
 typedef struct {
     MskLifeInputKind kind;
+    MskWallTime now; /* the host's clock */
+    int domain_id;   /* libvirt's, of a start or an active domain; otherwise 0 or less */
     MskDomainEventId id;
     int type;
     int detail;
@@ -85,6 +103,7 @@ enum {
     MSK_LIFE_DO_ARM_REASON = 1 << 4, /* then REASON_TIMEOUT */
     MSK_LIFE_DO_LIST = 1 << 5,       /* ask libvirt for its list */
     MSK_LIFE_DO_SAVE = 1 << 6,       /* the saved state has changed */
+    MSK_LIFE_DO_CHECK_IN = 1 << 7,   /* the run has changed */
 };
 
 typedef enum {
@@ -102,5 +121,12 @@ typedef struct {
     MskLifeNote note;
 } MskLifeOutput;
 
-/** msk_life_step: @life: (inout) the state; all zero is a new one. */
-MskLifeOutput msk_life_step(MskLife *life, const MskLifeInput *input);
+/**
+ * msk_life_step: a notification is about life->run as it is after the step.
+ * @life: (inout) the state; all zero is a new one.
+ * @last_run: (inout) the highest number that a run of any domain of this host has had.
+ */
+MskLifeOutput msk_life_step(MskDomainLife *life, int64_t *last_run, const MskLifeInput *input);
+
+/** msk_life_is_open: whether it has begun, and libvirt has not confirmed its end. */
+bool msk_life_is_open(const MskDomainLife *life);

@@ -10,6 +10,7 @@
 #include "monitor/instance/life_memory.h"
 #include "monitor/instance/restriction_log.h"
 #include "monitor/instance/restrictions.h"
+#include "monitor/instance/run_list.h"
 #include "monitor/instance/storage_watch.h"
 #include "monitor/storage/storage_map.h"
 #include "monitor/storage/storage_monitor.h"
@@ -40,6 +41,8 @@ typedef struct {
     char *uri;
     char *boot_id;
     char *memory_path;
+    char *runs_path;
+    MskRunList *runs;
     MskQemuPlace place;
     MskLibvirtWatch *libvirt;
     GHashTable *domains;             /* uuid to MskDomainWatch, owned */
@@ -75,13 +78,15 @@ save(InstanceMonitor *self)
             .since_us = domain->since_us,
         };
 
-        if (domain->life.phase == MSK_LIFE_RUNNING || domain->life.phase == MSK_LIFE_ENDED) {
+        if (msk_life_is_open(&domain->life)) {
             record.name = g_strdup(domain->name);
             (void) g_strlcpy(record.uuid, domain->uuid, sizeof(record.uuid)); /* equal sizes */
             g_array_append_val(records, record);
         }
     }
     /* Written after the notification is spooled, so that a kill in between cannot lose both. */
+    msk_disk_put_in_turn(msk_monitor_disk(self->monitor), self->runs_path,
+                         msk_run_list_to_text(self->runs));
     msk_disk_put_in_turn(msk_monitor_disk(self->monitor), self->memory_path,
                          msk_life_memory_to_text(records, self->boot_id));
 }
@@ -117,39 +122,48 @@ incident_of(const MskDomainWatch *domain, const MskEventNames *names)
                            domain->process.start_time, domain->since_us);
 }
 
-/* @started_at: (nullable)
- * Returns: (transfer full) (nullable) NULL for --check, which only says so. */
-static MskReport *
-make_report(const InstanceMonitor *self, const char *uuid, const char *name,
-            const MskEventNames *names, const char *started_at)
+static bool
+says(const MskReport *item, const char *vir_domain_event)
 {
-    if (self->check != NULL) {
-        msk_check_say(
-            "Would report %s %s of %s (%s): it was running when the monitor last saved its state.",
-            names->event, names->vir_domain_event, name, uuid);
-        return NULL;
-    }
-    log_info("instance %s (%s): %s %s", uuid, name, names->event, names->vir_domain_event);
-    return msk_monitor_new_report(
-        self->monitor, "VM", uuid,
-        json_pack("{s:s, s:s, s:s, s:s*}", "event", names->event, "instance_uuid", uuid,
-                  "vir_domain_event", names->vir_domain_event, MSK_VM_KEY_STARTED_AT, started_at));
+    return msk_report_has(item, "vir_domain_event", vir_domain_event);
+}
+
+static bool
+says_stopped(const MskReport *item)
+{
+    return says(item, MSK_EVENT_STOPPED_SHUTDOWN) || says(item, MSK_EVENT_STOPPED_DESTROYED);
 }
 
 static void
-report(InstanceMonitor *self, const MskDomainWatch *domain, const MskEventNames *names,
-       bool is_found_late)
+report(const InstanceMonitor *self, const MskDomainWatch *domain, const MskLifeOutput *output)
 {
-    g_autofree char *started_at =
-        is_found_late && domain->since_us != 0 ? msk_datetime_format_rest(domain->since_us) : NULL;
-    MskReport *item = make_report(self, domain->uuid, domain->name, names, started_at);
+    const MskEventNames *names = output->report;
+    const char *event = names->vir_domain_event;
 
-    if (item == NULL) {
+    if (self->check != NULL) {
+        msk_check_say(
+            "Would report %s %s of %s (%s): it was running when the monitor last saved its state.",
+            names->event, event, domain->name, domain->uuid);
         return;
     }
+    g_autofree char *started_at = output->is_found_late && domain->since_us != 0
+                                      ? msk_datetime_format_rest(domain->since_us)
+                                      : NULL;
+    MskReport *item = msk_monitor_new_report(
+        self->monitor, "VM", domain->uuid,
+        json_pack("{s:s, s:s, s:s, s:s*}", "event", names->event, "instance_uuid", domain->uuid,
+                  "vir_domain_event", event, MSK_VM_KEY_STARTED_AT, started_at));
+
+    log_info("instance %s (%s): %s %s", domain->uuid, domain->name, names->event, event);
+    /* The notification of the shutdown is dropped after a boot. Without it, a stop that is still in
+     * the spool would pass for the owner's. */
+    if (g_str_equal(event, MSK_VM_EVENT_HOST_BOOTED)) {
+        msk_monitor_withdraw(self->monitor, domain->uuid, says_stopped);
+    }
+    item->run = domain->life.run.number;
     item->incident = incident_of(domain, names);
-    item->vital = msk_event_is_vital(names->vir_domain_event);
-    item->says_down = msk_event_says_down(names->vir_domain_event);
+    item->vital = msk_event_is_vital(event);
+    item->says_down = msk_event_says_down(event);
     if (!msk_monitor_report(self->monitor, item)) {
         log_debug("instance %s: the notification is already spooled", domain->uuid);
     }
@@ -190,9 +204,13 @@ on_output(MskDomainWatch *domain, const MskLifeOutput *output, void *data)
     InstanceMonitor *self = data;
 
     if (output->report != NULL) {
-        report(self, domain, output->report, output->is_found_late);
+        report(self, domain, output);
     }
     log_note(domain, output->note);
+    if ((output->actions & MSK_LIFE_DO_CHECK_IN) != 0 && self->check == NULL) {
+        msk_run_list_note(self->runs, domain->uuid, &domain->life.run, domain->since_us);
+        msk_monitor_check_in_soon(self->monitor);
+    }
     if ((output->actions & MSK_LIFE_DO_SAVE) != 0) {
         save_soon(self);
     }
@@ -207,7 +225,8 @@ domain_of(InstanceMonitor *self, const char *uuid, const char *name)
     MskDomainWatch *domain = g_hash_table_lookup(self->domains, uuid);
 
     if (domain == NULL) {
-        domain = msk_domain_watch_new(uuid, name, &self->place, on_output, self);
+        domain = msk_domain_watch_new(uuid, name, &self->place, msk_run_list_counter(self->runs),
+                                      on_output, self);
         (void) g_hash_table_insert(self->domains, domain->uuid, domain); /* it was not there */
     } else if (!g_str_equal(domain->name, name)) {
         g_free(domain->name);
@@ -216,40 +235,7 @@ domain_of(InstanceMonitor *self, const char *uuid, const char *name)
     return domain;
 }
 
-/* ---- the host shuts down or has booted ------------------------------------------------------- */
-
-static bool
-says(const MskReport *item, const char *vir_domain_event)
-{
-    return msk_report_has(item, "vir_domain_event", vir_domain_event);
-}
-
-static bool
-says_stopped(const MskReport *item)
-{
-    return says(item, MSK_EVENT_STOPPED_SHUTDOWN) || says(item, MSK_EVENT_STOPPED_DESTROYED);
-}
-
-/* One that was being stopped, had crashed or had left was not taken down by its host. */
-static void
-report_if_running(const InstanceMonitor *self, const char *uuid, const char *name,
-                  const MskLife *life, const char *vir_domain_event, const char *started_at)
-{
-    bool was_running = !life->stop_requested && !life->reported && !life->elsewhere &&
-                       (life->phase == MSK_LIFE_RUNNING || life->phase == MSK_LIFE_ENDED);
-    const MskEventNames names = {MSK_EVENT_LIFECYCLE, vir_domain_event};
-    MskReport *item = was_running ? make_report(self, uuid, name, &names, started_at) : NULL;
-
-    if (item != NULL) {
-        /* Without the notice of the shutdown, which is dropped, its stop would pass for the
-         * owner's. */
-        if (g_str_equal(vir_domain_event, MSK_VM_EVENT_HOST_BOOTED)) {
-            msk_monitor_withdraw(self->monitor, uuid, says_stopped);
-        }
-        item->vital = true;
-        (void) msk_monitor_report(self->monitor, item); /* it has no incident, so it is new */
-    }
-}
+/* ---- the host shuts down -------------------------------------------------------------------- */
 
 /* libvirt-guests and systemd stop instances just as their owners do. Only systemd knows why. */
 static void
@@ -264,10 +250,7 @@ check_host_stopping(InstanceMonitor *self)
     }
     g_hash_table_iter_init(&iter, self->domains);
     while (g_hash_table_iter_next(&iter, NULL, &value)) {
-        const MskDomainWatch *domain = value;
-
-        report_if_running(self, domain->uuid, domain->name, &domain->life,
-                          MSK_VM_EVENT_HOST_STOPPING, NULL);
+        msk_domain_watch_step(value, &(MskLifeInput){.kind = MSK_LIFE_HOST_STOPPING});
     }
     g_clear_handle_id(&self->save_source, g_source_remove);
     self->is_host_stopping = true;
@@ -275,24 +258,7 @@ check_host_stopping(InstanceMonitor *self)
     save(self);
 }
 
-static void
-report_boot(InstanceMonitor *self, const char *text, size_t length)
-{
-    g_autoptr(GArray) records = msk_life_memory_from_text(text, length, NULL, NULL);
-
-    for (unsigned i = 0; records != NULL && i < records->len; i++) {
-        const MskLifeRecord *record = &g_array_index(records, MskLifeRecord, i);
-        g_autofree char *started_at =
-            record->since_us != 0 ? msk_datetime_format_rest(record->since_us) : NULL;
-
-        report_if_running(self, record->uuid, record->name, &record->life, MSK_VM_EVENT_HOST_BOOTED,
-                          started_at);
-    }
-    save_soon(self);
-}
-
-/* ---- libvirt -----------------------------------------------------------------------------------
- */
+/* ---- libvirt -------------------------------------------------------------------------------- */
 
 static bool
 asks_for_start(const MskReport *item)
@@ -333,12 +299,11 @@ outdate_by_event(const InstanceMonitor *self, const MskDomainWatch *domain,
 static void
 forget_if_stopped(InstanceMonitor *self, const MskDomainWatch *domain, bool undefined)
 {
-    const MskLife *life = &domain->life;
-    bool is_alive = life->phase == MSK_LIFE_RUNNING || life->phase == MSK_LIFE_ENDED;
+    const MskDomainLife *life = &domain->life;
     bool is_over = life->phase == MSK_LIFE_DOWN && !life->panicked && !life->panic_reported;
 
     /* The first listing needs the events seen before it. */
-    if (is_alive || (!undefined && (!is_over || self->first_start))) {
+    if (msk_life_is_open(life) || (!undefined && (!is_over || self->first_start))) {
         return;
     }
     log_debug("instance %s (%s): nothing is left to watch", domain->uuid, domain->name);
@@ -371,6 +336,7 @@ on_event(const MskDomainEvent *event, void *data)
     }
     domain->touched_mono_us = g_get_monotonic_time();
     msk_domain_watch_step(domain, &(MskLifeInput){.kind = MSK_LIFE_EVENT,
+                                                  .domain_id = event->domain_id,
                                                   .id = event->id,
                                                   .type = event->type,
                                                   .detail = event->detail});
@@ -384,16 +350,14 @@ static void
 step_listed_down(InstanceMonitor *self, MskDomainWatch *domain, MskShutoffReason reason,
                  bool autostart)
 {
-    bool was_alive;
-
     if (msk_domain_watch_settle_process(domain)) {
         log_warning("instance %s (%s): libvirt does not list it as active, but its QEMU %d is "
                     "running and is still watched; check libvirtd's log",
                     domain->uuid, domain->name, domain->process.pid);
         return;
     }
-    was_alive = domain->life.phase == MSK_LIFE_RUNNING || domain->life.phase == MSK_LIFE_ENDED;
-    if (was_alive && reason == MSK_SHUTOFF_UNKNOWN && self->place.run_dir != NULL) {
+    if (msk_life_is_open(&domain->life) && reason == MSK_SHUTOFF_UNKNOWN &&
+        self->place.run_dir != NULL) {
         reason = msk_domain_log_read(MSK_DOMAIN_LOG_DIR, domain->name);
     }
     if (reason == MSK_SHUTOFF_SHUTDOWN || reason == MSK_SHUTOFF_DESTROYED ||
@@ -580,8 +544,7 @@ static const MskLibvirtWatchCallbacks libvirt_callbacks = {
     .disconnected = on_disconnected,
 };
 
-/* ---- reports -----------------------------------------------------------------------------------
- */
+/* ---- reports and check-ins ------------------------------------------------------------------ */
 
 static bool
 is_down(const InstanceMonitor *self, const char *uuid)
@@ -634,6 +597,28 @@ describe(void *watch, MskCheckIn *check_in)
     msk_restriction_log_describe(self->restrictions, check_in);
     check_in->is_shutting_down = self->is_host_stopping;
     check_in->storage = msk_storage_monitor_report(self->probes);
+    msk_run_list_describe(self->runs, check_in);
+}
+
+static void
+acknowledged(void *watch, const MskCheckIn *check_in)
+{
+    InstanceMonitor *self = watch;
+
+    if (msk_run_list_acknowledge(self->runs, check_in)) {
+        save_soon(self);
+    }
+    if (!msk_run_list_is_acknowledged(self->runs)) {
+        msk_monitor_check_in_soon(self->monitor);
+    }
+}
+
+static int64_t
+run_of(const char *uuid, void *data)
+{
+    const MskDomainWatch *domain = g_hash_table_lookup(((InstanceMonitor *) data)->domains, uuid);
+
+    return domain != NULL ? domain->life.run.number : 0;
 }
 
 static gboolean
@@ -652,36 +637,71 @@ on_sigterm_check(void *data)
 
 /* ---- start and stop ------------------------------------------------------------------------- */
 
-static void
-load_memory(InstanceMonitor *self)
+static MskRunList *
+load_runs(const char *path)
 {
     g_autofree char *text = NULL;
     size_t length = 0;
     g_autoptr(GError) error = NULL;
-    g_autoptr(GArray) records = NULL;
+    MskRunList *runs = g_file_get_contents(path, &text, &length, &error)
+                           ? msk_run_list_from_text(text, length, &error)
+                           : NULL;
+
+    if (runs == NULL && !g_error_matches(error, G_FILE_ERROR, G_FILE_ERROR_NOENT)) {
+        log_warning("cannot load the saved runs from %s; the running instances get new numbers: %s",
+                    path, error->message);
+    }
+    return runs != NULL ? runs : msk_run_list_new();
+}
+
+/* Returns: (transfer full) (element-type MskLifeRecord) empty if there is no usable file. */
+static GArray *
+load_lives(InstanceMonitor *self, bool *ret_has_booted)
+{
+    g_autofree char *text = NULL;
+    size_t length = 0;
+    g_autoptr(GError) error = NULL;
 
     self->first_start = true;
+    *ret_has_booted = false;
     if (!g_file_get_contents(self->memory_path, &text, &length, &error)) {
         if (!g_error_matches(error, G_FILE_ERROR, G_FILE_ERROR_NOENT)) {
             log_warning("cannot read the saved instance state; instances that crashed while the "
                         "monitor was down may be missed: %s",
                         error->message);
         }
-        return;
+        return msk_life_records_new();
     }
-    records = msk_life_memory_from_text(text, length, self->boot_id, &error);
-    if (records == NULL) {
-        if (g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
-            log_info("the host has booted since %s was written", self->memory_path);
-            report_boot(self, text, length);
-        } else {
-            log_warning("the saved instance state in %s is damaged; instances that crashed while "
-                        "the monitor was down may be missed: %s",
-                        self->memory_path, error->message);
-        }
-        return;
+    GArray *records = msk_life_memory_from_text(text, length, self->boot_id, &error);
+
+    if (records != NULL) {
+        self->first_start = false;
+    } else if (g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
+        log_info("the host has booted since %s was written", self->memory_path);
+        records = msk_life_memory_from_text(text, length, NULL, NULL);
+        *ret_has_booted = true;
+        save_soon(self);
+    } else {
+        log_warning("the saved instance state in %s is damaged; instances that crashed while "
+                    "the monitor was down may be missed: %s",
+                    self->memory_path, error->message);
     }
-    self->first_start = false;
+    return records != NULL ? records : msk_life_records_new();
+}
+
+static void
+load_state(InstanceMonitor *self)
+{
+    bool has_booted = false;
+    g_autoptr(GArray) records = load_lives(self, &has_booted);
+
+    for (unsigned i = 0; i < records->len; i++) {
+        MskLifeRecord *record = &g_array_index(records, MskLifeRecord, i);
+
+        record->life.run = msk_run_list_find(self->runs, record->uuid, record->since_us);
+    }
+    /* Nothing would end a run whose process is not in running.json, as after a downgrade. */
+    msk_run_list_drop_running(self->runs);
     for (unsigned i = 0; i < records->len; i++) {
         const MskLifeRecord *record = &g_array_index(records, MskLifeRecord, i);
         MskDomainWatch *domain = domain_of(self, record->uuid, record->name);
@@ -689,7 +709,15 @@ load_memory(InstanceMonitor *self)
         domain->life = record->life;
         domain->process = record->process;
         domain->since_us = record->since_us;
-        msk_domain_watch_resume(domain);
+        if (domain->life.run.number != 0) {
+            msk_run_list_note(self->runs, domain->uuid, &domain->life.run, domain->since_us);
+        }
+        if (has_booted) {
+            msk_domain_watch_step(domain, &(MskLifeInput){.kind = MSK_LIFE_HOST_BOOTED});
+            (void) g_hash_table_remove(self->domains, record->uuid); /* it is there */
+        } else {
+            msk_domain_watch_resume(domain);
+        }
     }
 }
 
@@ -716,14 +744,17 @@ watch_new(MskMonitor *monitor, Check *for_check, const char *state_dir, const Ms
     self->uri = g_strdup(msk_config_string(config, "libvirt", "connection_uri"));
     self->boot_id = msk_boot_id();
     self->memory_path = g_build_filename(state_dir, "running.json", NULL);
+    self->runs_path = g_build_filename(state_dir, "runs.json", NULL);
+    self->runs = load_runs(self->runs_path);
     self->place = place_of(self->uri);
     self->domains = g_hash_table_new_full(g_str_hash, g_str_equal, NULL,
                                           (GDestroyNotify) msk_domain_watch_free);
     self->libvirt = msk_libvirt_watch_new(self->uri, &libvirt_callbacks, self);
-    self->storage =
-        monitor != NULL ? msk_storage_watch_new(monitor, self->uri, self->boot_id) : NULL;
+    self->storage = monitor != NULL
+                        ? msk_storage_watch_new(monitor, self->uri, self->boot_id, run_of, self)
+                        : NULL;
     self->restrictions = monitor != NULL ? msk_restriction_log_new(self->uri) : NULL;
-    load_memory(self);
+    load_state(self);
     if (self->place.is_local) {
         self->sigterm_source = g_timeout_add_seconds(SIGTERM_CHECK_S, on_sigterm_check, self);
     }
@@ -792,6 +823,8 @@ free_watch(void *watch)
     g_hash_table_unref(self->domains);
     g_free(self->libvirt_problem);
     g_free(self->probes_mistake);
+    msk_run_list_free(self->runs);
+    g_free(self->runs_path);
     g_free(self->memory_path);
     g_free(self->boot_id);
     g_free(self->uri);
@@ -835,6 +868,7 @@ const MskMonitorKind msk_instance_monitor = {
     .start = start,
     .recheck = recheck,
     .describe = describe,
+    .acknowledged = acknowledged,
     .close = close_watch,
     .is_closed = is_closed,
     .free = free_watch,

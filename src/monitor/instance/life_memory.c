@@ -89,10 +89,10 @@ record_from_json(json_t *object, GArray *records, json_error_t *problem)
     (void) g_strlcpy(record.uuid, uuid, sizeof(record.uuid)); /* a valid uuid fits */
     record.name = g_strdup(name);
     record.process = (MskProcessId){.pid = pid, .start_time = (uint64_t) start_time};
-    record.life = (MskLife){.phase = ended != 0 ? MSK_LIFE_ENDED : MSK_LIFE_RUNNING,
-                            .stop_requested = ordered != 0,
-                            .reported = reported != 0,
-                            .elsewhere = elsewhere != 0};
+    record.life = (MskDomainLife){.phase = ended != 0 ? MSK_LIFE_ENDED : MSK_LIFE_RUNNING,
+                                  .stop_requested = ordered != 0,
+                                  .reported = reported != 0,
+                                  .elsewhere = elsewhere != 0};
     g_array_append_val(records, record);
     return true;
 }

@@ -21,7 +21,7 @@
 typedef struct {
     char uuid[37];
     char *name;
-    MskLife life; /* RUNNING or ENDED */
+    MskDomainLife life; /* RUNNING or ENDED */
     MskProcessId process;
     int64_t since_us; /* UTC; when the life was first seen */
 } MskLifeRecord;

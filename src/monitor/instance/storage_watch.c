@@ -40,6 +40,8 @@ typedef struct {
 
 struct MskStorageWatch {
     MskMonitor *monitor;
+    MskRunOfFunc run_of;
+    void *data;
     char *uri;
     char *boot_id;
     char *path;
@@ -104,6 +106,7 @@ report(const MskStorageWatch *self, const char *uuid, const char *name)
                                json_pack("{s:s, s:s, s:s}", "event", "IO_ERROR", "instance_uuid",
                                          uuid, "vir_domain_event", name));
 
+    item->run = self->run_of(uuid, self->data);
     item->vital = true;
     (void) msk_monitor_report(self->monitor, item); /* it has no incident, so it is new */
 }
@@ -396,11 +399,14 @@ load(MskStorageWatch *self)
 }
 
 MskStorageWatch *
-msk_storage_watch_new(MskMonitor *monitor, const char *uri, const char *boot_id)
+msk_storage_watch_new(MskMonitor *monitor, const char *uri, const char *boot_id,
+                      MskRunOfFunc run_of, void *data)
 {
     MskStorageWatch *self = g_new0(MskStorageWatch, 1);
 
     self->monitor = monitor;
+    self->run_of = run_of;
+    self->data = data;
     self->uri = g_strdup(uri);
     self->boot_id = g_strdup(boot_id);
     self->path = g_build_filename(msk_monitor_state_dir(monitor), "storage.json", NULL);

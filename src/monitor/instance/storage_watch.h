@@ -29,8 +29,12 @@
 
 typedef struct MskStorageWatch MskStorageWatch;
 
+/** MskRunOfFunc: Returns: the number of a domain's present or last run; 0 if it is not known. */
+typedef int64_t (*MskRunOfFunc)(const char *uuid, void *data);
+
 /** msk_storage_watch_new: @monitor: outlives it. */
-MskStorageWatch *msk_storage_watch_new(MskMonitor *monitor, const char *uri, const char *boot_id);
+MskStorageWatch *msk_storage_watch_new(MskMonitor *monitor, const char *uri, const char *boot_id,
+                                       MskRunOfFunc run_of, void *data);
 /** msk_storage_watch_free: @self: (nullable) */
 void msk_storage_watch_free(MskStorageWatch *self);
 

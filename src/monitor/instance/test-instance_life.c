@@ -14,6 +14,8 @@
  *   up newup crashed newcrashed firstcrashed migrating
  *   down=N first=N firstauto=N            libvirt's list (N of MskShutoffReason)
  *   io reboot                             other events
+ *   hoststop boot                         the host shuts down; it has booted
+ *   id=N                                  listed as active, with this domain ID
  */
 static const struct {
     const char *history;
@@ -155,6 +157,13 @@ static const struct {
     /* a migration that failed when it was handed over: back again */
     {"start handover resume kill9 grace stop=5", "STOPPED_FAILED"},
     {"start pause kill9 grace stop=5", "STOPPED_FAILED"},
+    /* the host takes down only what was running */
+    {"start hoststop hoststop stop=1", "HOST_SHUTTING_DOWN STOPPED_DESTROYED"},
+    {"start shutdown hoststop", "SHUTDOWN_FINISHED"},
+    {"start boot", "HOST_BOOTED"},
+    {"start sigterm boot", ""},
+    {"start kill9 grace boot", "STOPPED_FAILED"},
+    {"incoming boot", ""},
     /* others pass through at any time */
     {"io start io reboot stop=1 io", "IO_ERROR_PAUSE IO_ERROR_PAUSE UNKNOWN STOPPED_DESTROYED "
                                      "IO_ERROR_PAUSE"},
@@ -201,6 +210,9 @@ static const Word words[] = {
     {"down=", {.kind = MSK_LIFE_LISTED_DOWN}},
     {"firstauto=", {.kind = MSK_LIFE_LISTED_DOWN, .first_start = true, .autostart = true}},
     {"first=", {.kind = MSK_LIFE_LISTED_DOWN, .first_start = true}},
+    {"hoststop", {.kind = MSK_LIFE_HOST_STOPPING}},
+    {"boot", {.kind = MSK_LIFE_HOST_BOOTED}},
+    {"id=", {.kind = MSK_LIFE_LISTED_ACTIVE}},
     {"io", {.kind = MSK_LIFE_EVENT, .id = MSK_DOMAIN_EVENT_IO_ERROR, .type = 1, .detail = -1}},
     {"reboot", {.kind = MSK_LIFE_EVENT, .id = MSK_DOMAIN_EVENT_REBOOT, .type = -1, .detail = -1}},
 };
@@ -215,6 +227,7 @@ input_of(const char *word)
             if (g_str_has_suffix(words[i].word, "=")) {
                 input.detail = (int) g_ascii_strtoll(word + strlen(words[i].word), NULL, 10);
                 input.reason = (MskShutoffReason) input.detail;
+                input.domain_id = input.kind == MSK_LIFE_LISTED_ACTIVE ? input.detail : 0;
             }
             return input;
         }
@@ -227,11 +240,12 @@ play(const char *history)
 {
     g_auto(GStrv) steps = g_strsplit(history, " ", -1);
     g_autoptr(GString) reports = g_string_new(NULL);
-    MskLife life = {0};
+    MskDomainLife life = {0};
+    int64_t last_run = 0;
 
     for (size_t i = 0; steps[i] != NULL; i++) {
         MskLifeInput input = input_of(steps[i]);
-        MskLifeOutput output = msk_life_step(&life, &input);
+        MskLifeOutput output = msk_life_step(&life, &last_run, &input);
 
         if (output.report != NULL) {
             g_string_append_printf(reports, "%s%s",
@@ -372,17 +386,88 @@ test_actions(void)
 
     for (size_t i = 0; i < G_N_ELEMENTS(steps); i++) {
         g_auto(GStrv) list = g_strsplit(steps[i].history, " ", -1);
-        MskLife life = {0};
+        MskDomainLife life = {0};
+        int64_t last_run = 0;
         MskLifeOutput output = {0};
 
         for (size_t j = 0; list[j] != NULL; j++) {
             MskLifeInput input = input_of(list[j]);
 
-            output = msk_life_step(&life, &input);
+            output = msk_life_step(&life, &last_run, &input);
         }
         g_test_message("%s", steps[i].history);
-        g_assert_cmpuint(output.actions, ==, steps[i].actions);
+        g_assert_cmpuint(output.actions & ~(unsigned) MSK_LIFE_DO_CHECK_IN, ==, steps[i].actions);
     }
+}
+
+static void
+test_runs(void)
+{
+    /* Each change that is checked in, as the number and the state. */
+    static const char *const cases[][2] = {
+        {"start kill9 grace stop=5 stop=5", "1running 1crashed "},
+        {"start stop=5 start stop=1", "1running 1crashed 2running 2stopped "},
+        {"start kill9 grace stop=1", "1running 1crashed 1stopped "},
+        {"start kill9 grace down=0", "1running 1crashed "},
+        {"start panic panicover stop=2", "1running 1crashed "},
+        {"start shutdown resume reboot up", "1running "},
+        {"start stop=4", "1running 1stopped "},
+        {"start down=2 stop=1", "1running 1stopped "},
+        {"start down=0", "1running 1vanished "},
+        {"start newup", "1running 2running "},
+        {"id=4 id=4 id=5", "1running 2running "},
+        {"down=2", ""},
+        {"stop=5", "1crashed "},
+        {"start stop=1 stop=5", "1running 1stopped 2crashed "},
+        {"start handover stop=3", "1running 1migrated "},
+        {"start handover kill9 grace stop=5", "1running 1migrated "},
+        {"start handover resume", "1running "},
+        {"incoming stop=5", ""},
+        {"incoming resume", "1running "},
+        {"start hoststop shutdown stop=0 stop=0", "1running 1host_down "},
+        {"start hoststop stop=4", "1running 1host_down "},
+        {"start hoststop down=0", "1running 1host_down "},
+        {"start hoststop handover stop=3", "1running 1migrated "},
+        {"start shutdown hoststop stop=0", "1running 1stopped "},
+        {"start boot down=0 start", "1running 1host_down 2running "},
+        {"start shutdown boot", "1running 1stopped "},
+        {"start kill9 grace boot", "1running 1crashed "},
+        {"start handover boot", "1running 1migrated "},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_auto(GStrv) list = g_strsplit(cases[i][0], " ", -1);
+        g_autoptr(GString) runs = g_string_new(NULL);
+        MskDomainLife life = {0};
+        int64_t last_run = 0;
+
+        for (size_t j = 0; list[j] != NULL; j++) {
+            MskLifeInput input = input_of(list[j]);
+
+            if ((msk_life_step(&life, &last_run, &input).actions & MSK_LIFE_DO_CHECK_IN) != 0) {
+                g_string_append_printf(runs, "%d%s ", (int) life.run.number,
+                                       msk_run_state_name(life.run.state));
+            }
+        }
+        g_test_message("%s", cases[i][0]);
+        g_assert_cmpstr(runs->str, ==, cases[i][1]);
+    }
+}
+
+static void
+test_numbers_grow_whatever_the_clock_does(void)
+{
+    MskLifeInput start = input_of("start");
+    MskDomainLife life = {0};
+    int64_t last_run = 0;
+
+    start.now.wall_us = 5000000;
+    (void) msk_life_step(&life, &last_run, &start);
+    g_assert_cmpint(life.run.number, ==, 5000);
+    start.now.wall_us = 1000000;
+    (void) msk_life_step(&life, &last_run, &start);
+    g_assert_cmpint(life.run.number, ==, 5001);
+    g_assert_cmpint(life.run.changed_at.wall_us, ==, 1000000);
 }
 
 int
@@ -392,5 +477,8 @@ main(int argc, char **argv)
     g_test_add_func("/instance_life/histories", test_histories);
     g_test_add_func("/instance_life/every_order", test_every_order);
     g_test_add_func("/instance_life/actions", test_actions);
+    g_test_add_func("/instance_life/runs", test_runs);
+    g_test_add_func("/instance_life/numbers_grow_whatever_the_clock_does",
+                    test_numbers_grow_whatever_the_clock_does);
     return g_test_run();
 }
