@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "events.h"
 
-#include "simulated_monitor.h"
+#include "simulated_storage.h"
 #include "simulated_programs.h"
 #include "simulation.h"
 

@@ -9,6 +9,7 @@
 #include "simulated_cluster.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
+#include "simulated_storage.h"
 #include "simulation.h"
 
 #define BOOT_US (30 * SECOND) /* no host boots faster */
@@ -107,6 +108,10 @@ lose_knowledge(const SimHost *host)
             cloud.is_libvirt ? is_unreported && server->forgotten_crash_us == server->crashed_us
                              : server->is_off || server->vm_state == MSK_VM_ERROR;
 
+        if (server->host == host && sim_has_runs() &&
+            !msk_run_list_is_acknowledged(sim_monitor_runs(host))) {
+            sim_leave_second_grade(server, "its host dies before the monitor has checked in");
+        }
         if ((is_unreported || is_in_spool) && is_cause_unknown) {
             lose_wish(server,
                       cloud.is_libvirt ? SIM_EXEMPT_FORGOTTEN_CRASH : SIM_EXEMPT_UNREPORTED_CRASH);

@@ -5,7 +5,8 @@
 #include "events.h"
 #include "properties.h"
 #include "simulated_libvirt.h"
-#include "simulated_monitor.h"
+#include "simulated_spool.h"
+#include "simulated_storage.h"
 #include "simulation.h"
 #include "store/records/instance_records.h"
 
@@ -27,106 +28,12 @@ is_being_restarted(const SimServer *server, bool has_stopped)
                : record->attempts.is_claimed || record->need != MSK_NEED_RESUME;
 }
 
-/* ---- reports ----------------------------------------------------------------------------- */
-
-typedef struct {
-    SimServer *server;
-    const SimHost *host;
-    SimIncident incident;
-    unsigned life;
-    int64_t happened_us;
-    int64_t clock_us; /* of its host then */
-} Report;
-
-static int64_t
-clock_of(const SimHost *host)
-{
-    return sim_machine()->clock_us + host->clock_us;
-}
-
-static bool
-is_down(const Report *report)
-{
-    const SimServer *server = report->server;
-
-    return server->host == report->host && server->life == report->life &&
-           !server->powered_itself_off &&
-           ((report->incident == SIM_HANGS && server->hangs && server->copies != 0) ||
-            (report->incident == SIM_IS_DOWN && server->copies == 0 &&
-             server->vm_state != MSK_VM_DELETED));
-}
-
-static bool
-post(const Report *report)
-{
-    g_autofree char *uuid =
-        sim_report_server(report->server, report->host, report->incident,
-                          report->happened_us + report->clock_us - clock_of(report->host));
-
-    /* Nothing can tell later whether the guest still hangs, and its monitor says so only once. */
-    if (uuid != NULL && report->incident == SIM_HANGS && report->server->hangs &&
-        report->host->holds_us[SIM_HOLD_SEGMENT] != 0) {
-        sim_excuse_by_limit(report->server, SIM_EXEMPT_HANG_IN_DISABLED_SEGMENT);
-    }
-    return uuid != NULL;
-}
-
-/* What the API refuses is reported anew for as long as the server is down. */
-static void
-send_report(void *data)
-{
-    g_autofree Report *report = data;
-    SimServer *server = report->server;
-
-    sim_sleep(seconds(1) + report_delay());
-    while (report->host->off) {
-        /* Nova takes a crash that nobody reports for a shutdown by the guest. */
-        if (!cloud.is_libvirt && server->host != report->host && server->life == report->life &&
-            server->vm_state == MSK_VM_STOPPED) {
-            sim_excuse_by_limit(server, SIM_EXEMPT_UNREPORTED_CRASH);
-        }
-        sim_sleep(SECOND); /* its monitor is on that host */
-    }
-    bool is_accepted = post(report);
-
-    for (int64_t pause_us = SECOND; !is_accepted && is_down(report);
-         pause_us = MIN(2 * pause_us, 15 * SECOND)) {
-        sim_sleep(pause_us);
-        /* The monitor keeps the time of a crash. A new one is harder, but would undo a stop. */
-        if (!cloud.is_libvirt || server->wish != SIM_WISH_OFF) {
-            report->happened_us = sim_now_us();
-            report->clock_us = clock_of(report->host);
-        }
-        is_accepted = is_down(report) && !report->host->off && post(report);
-    }
-    /* No monitor reports a domain that has left its host. */
-    if (!is_accepted && (cloud.has_python_api || report->host->holds_us[SIM_HOLD_REMOVED] != 0) &&
-        server->host != report->host && server->life == report->life) {
-        sim_excuse_by_limit(server, SIM_EXEMPT_REFUSED_NOTIFICATION);
-    }
-}
-
-static void
-report_soon(SimServer *server, const SimHost *host, SimIncident incident)
-{
-    Report report = {server, host, incident, server->life, sim_now_us(), clock_of(host)};
-
-    for (unsigned n = site.has_duplicate_reports && chance(0.5) ? 2 : 1; n > 0; n--) {
-        sim_start_on_site(send_report, g_memdup2(&report, sizeof report));
-    }
-}
-
 /* ---- failures ---------------------------------------------------------------------------- */
 
 static void
 crash(SimServer *server)
 {
-    if (server->copies != 0) {
-        const SimHost *host = server->host;
-
-        (cloud.is_libvirt ? sim_guest_crash : sim_crash)(server);
-        report_soon(server, host, SIM_IS_DOWN);
-    }
+    (cloud.is_libvirt ? sim_guest_crash : sim_crash)(server);
 }
 
 void
@@ -147,7 +54,7 @@ server_hangs(SimServer *server)
         server->migrating_to == NULL &&
         !sim_exempt_if(waits_for_disks, SIM_EXEMPT_HANG_WITHOUT_STORAGE)) {
         (cloud.is_libvirt ? sim_guest_halt : sim_halt)(server);
-        report_soon(server, server->host, SIM_HANGS);
+        sim_spool_hang(server);
     }
 }
 
@@ -174,7 +81,7 @@ storage_fails(SimServer *server)
 {
     if (!sim_has_c_monitors() || server->wish != SIM_WISH_ON || !sim_is_right(server) ||
         server->vm_state != MSK_VM_ACTIVE || server->migrating_to != NULL ||
-        server->storage_failed_on != NULL || sim_monitor_has_backlog(server->host)) {
+        server->storage_failed_on != NULL) {
         return;
     }
     if (is_being_restarted(server, false)) {
@@ -213,8 +120,7 @@ storage_flaps(SimServer *server)
 void
 guest_powers_off(SimServer *server)
 {
-    if (!sim_monitor_has_backlog(server->host) &&
-        !sim_exempt_if(server->lost_with != NULL && server->copies != 0,
+    if (!sim_exempt_if(server->lost_with != NULL && server->copies != 0,
                        SIM_EXEMPT_AMBIGUOUS_STOP)) {
         sim_shut_down(server);
     }
@@ -260,7 +166,6 @@ stop_guest(SimServer *server)
         if (has_left_all_segments_unseen(server)) {
             sim_forget_wish(server, SIM_EXEMPT_STOP_ON_REMOVED_TARGET);
         }
-        (void) sim_report_shutdown(server); /* the inventory sees it too */
     }
 }
 
@@ -388,9 +293,7 @@ server_crashes_around_operation(SimServer *server)
     }
     if (sim_add_event(0.2, server)) {
         sim_sleep(seconds(90));
-        if (!sim_monitor_has_backlog(server->host)) {
-            sim_shut_down(server);
-        }
+        sim_shut_down(server);
     }
 }
 

@@ -13,8 +13,7 @@
 void
 use_check_ins(G_GNUC_UNUSED SimHost *host)
 {
-    cloud.has_check_ins = sim_has_runs();
-    if (!cloud.has_check_ins && chance(0.4)) {
+    if (!sim_has_runs() && chance(0.4)) {
         return;
     }
     sim_set(SIM_CHECK_DEVICES);
@@ -31,7 +30,7 @@ fence_silent_hosts(G_GNUC_UNUSED SimHost *host)
 void
 leave_out_cluster(G_GNUC_UNUSED SimHost *host)
 {
-    site.has_no_cluster = cloud.has_check_ins;
+    site.has_no_cluster = sim_has_runs();
 }
 
 void
@@ -49,7 +48,7 @@ mix_up_devices(SimHost *host)
 void
 monitor_dies(SimHost *host)
 {
-    if (!cloud.has_check_ins || host->monitor_dead) {
+    if (!sim_has_runs() || host->monitor_dead) {
         return;
     }
     sim_log("the monitor of %s dies", host->name);
@@ -65,7 +64,7 @@ monitor_dies(SimHost *host)
 void
 host_monitors_go_blind(SimHost *host)
 {
-    if (!cloud.has_check_ins || site.is_cluster_unseen) {
+    if (!sim_has_runs() || site.is_cluster_unseen) {
         return;
     }
     sim_log("the host monitors cannot see their cluster");
@@ -82,7 +81,7 @@ host_freezes(SimHost *host)
 {
     unsigned n_deaths = host->n_deaths;
 
-    if (!cloud.has_check_ins || host->off || host->compute_dead || host->libvirtd_down ||
+    if (!sim_has_runs() || host->off || host->compute_dead || host->libvirtd_down ||
         host->monitor_dead || host == site.engine_host ||
         sim_exempt_if(!cloud.is_libvirt && host->fence == SIM_FENCE_NONE && !site.has_no_cluster,
                       SIM_EXEMPT_SILENT_LIVING_HOST)) {
@@ -101,19 +100,19 @@ host_freezes(SimHost *host)
     }
 }
 
-/* Only the check-ins are lost; the spools make up for it with notifications. */
+/* The host monitors still reach it. */
 void
 api_fails(SimHost *host)
 {
-    if (!cloud.has_check_ins || cloud.api_away) {
+    if (!sim_has_runs() || cloud.api_away) {
         return;
     }
-    sim_log("no check-in reaches the API");
+    sim_log("no compute host reaches the API");
     cloud.api_away = true;
     if (chance(0.5)) {
         sim_start_event(chance(0.5) ? SIM_HOST_FAULT : SIM_REACTION, host, seconds(30));
     }
     sim_sleep(seconds(200));
-    sim_log("check-ins reach the API again");
+    sim_log("the compute hosts reach the API again");
     cloud.api_away = false;
 }

@@ -7,7 +7,7 @@
 #include "events.h"
 #include "facts.h"
 #include "simulated_database.h"
-#include "simulated_monitor.h"
+#include "simulated_storage.h"
 #include "simulation.h"
 #include "store/records/claims.h"
 #include "store/records/host_edit.h"

@@ -3,6 +3,7 @@
 
 #include "fence/proof.h"
 #include "simulated_check_ins.h"
+#include "simulated_monitor.h"
 #include "simulation.h"
 
 /* Failures that are reported within this time are within storm_window for every engine. */
@@ -258,6 +259,7 @@ can_be_seen(const SimHost *host)
 void
 sim_note_answers(void)
 {
+    sim_monitor_catch_up();
     sim_note_silence();
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         SimHost *host = &cloud.hosts[i];

@@ -12,7 +12,9 @@ foreach name : ['g_get_real_time', 'g_get_monotonic_time', 'g_uuid_string_random
 endforeach
 simulation = static_library('simulation', 'exemptions.c', 'facts.c', 'grades.c', 'properties.c', 'query_cache.c', 'simulated_cloud.c',
   'simulated_check_ins.c', 'simulated_database.c', 'simulated_libvirt.c', 'simulated_monitor.c', 'simulated_operator.c',
-  'simulated_programs.c', 'simulated_task.c', 'simulation.c',
+  'simulated_programs.c', 'simulated_spool.c', 'simulated_storage.c', 'simulated_task.c', 'simulation.c',
+  '../../src/monitor/instance/event_filter.c', '../../src/monitor/instance/instance_life.c',
+  '../../src/monitor/instance/run_list.c',
   # With _FORTIFY_SOURCE, _longjmp() refuses to jump to the stack of another task.
   c_args: '-U_FORTIFY_SOURCE', dependencies: engine_dep)
 

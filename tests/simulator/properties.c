@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "simulated_check_ins.h"
-#include "simulated_monitor.h"
+#include "simulated_storage.h"
 #include "simulation.h"
 #include "store/records/host_states.h"
 #include "store/records/instance_records.h"
@@ -319,8 +319,7 @@ sim_is_undecided(const SimServer *server)
     for (unsigned i = 0; i < down->len; i++) {
         const MskInstanceRecord *record = g_ptr_array_index(down, i);
 
-        if (g_str_equal(msk_down_state_name(record->state), "undecided") &&
-            g_str_equal(record->uuid, server->uuid)) {
+        if (record->state == MSK_DOWN_UNDECIDED && g_str_equal(record->uuid, server->uuid)) {
             return true;
         }
     }
@@ -330,8 +329,7 @@ sim_is_undecided(const SimServer *server)
 static bool
 is_shown_as_missing(const SimHost *host)
 {
-    g_autoptr(MskHostRecord) record =
-        host != NULL && host->off ? sim_host_status(host->name) : NULL;
+    g_autoptr(MskHostRecord) record = host != NULL ? sim_host_status(host->name) : NULL;
 
     return record != NULL && (msk_host_state_is_failed(msk_host_record_shown_state(record)) ||
                               record->evidence.absence != MSK_ABSENCE_NONE);

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "simulated_check_ins.h"
 
+#include "simulated_monitor.h"
+#include "simulated_storage.h"
 #include "simulation.h"
 #include "store/records/monitors.h"
 
 #define RETRY_US (5 * SECOND)
+#define CHANGE_US (3 * SECOND / 10) /* the monitor collects its changes for so long */
 /* The last check-in can be 15 s older than the silence. */
 #define FROZEN_US (45 * SECOND)
 /* Two heartbeats show that a host lives. */
@@ -14,6 +17,8 @@ static struct {
     int64_t checks_in_since_us;
     int64_t silent_since_us;
     int64_t frozen_until_us;
+    int64_t counter;
+    bool has_changed; /* and check_in_change() is about to run */
     unsigned n_deaths_at_shutdown; /* + 1; 0 if it has announced none */
 } hosts[SIM_MAX_HOSTS];
 
@@ -25,20 +30,48 @@ is_api_away(void)
     return cloud.api_away || trouble.database_away;
 }
 
-/* The simulated storage probes post reports of their own, which the store refuses beside the
- * check-ins of an instance monitor. So another kind of monitor stands in for it. */
-static void
+/* Returns: whether it has reached the API. */
+static bool
 check_in(const SimHost *host)
 {
+    OF(host)->has_changed = false;
+    if (host->off || host->monitor_dead || is_api_away()) {
+        return false;
+    }
     g_autofree char *boot = g_strdup_printf("boot-%u", host->n_deaths);
     g_autofree char *machine = g_strdup_printf("machine-%d", (int) (host - cloud.hosts));
     g_autoptr(MskCheckIn) self =
-        msk_check_in_new(MSK_SENDER_PROCESS_MONITOR, host->name, machine, boot);
+        msk_check_in_new(MSK_SENDER_INSTANCE_MONITOR, host->name, machine, boot);
+    g_auto(MskCheckInAnswer) answer = {0};
 
-    self->interval_s = MSK_CHECK_IN_OFTEN_S;
     self->is_shutting_down = OF(host)->n_deaths_at_shutdown == host->n_deaths + 1;
-    self->counter = self->is_shutting_down ? 2 : 1;
-    g_assert_cmpint(msk_store_check_in(sim_store(), self, NULL, NULL, NULL), ==, MSK_STORE_DONE);
+    self->counter = OF(host)->counter;
+    self->clock.wall_us = sim_host_time_us(host, sim_now_us());
+    self->storage = sim_storage_report(host);
+    msk_run_list_describe(sim_monitor_runs(host), self);
+    g_assert_cmpint(msk_store_check_in(sim_store(), self, NULL, &answer, NULL), ==, MSK_STORE_DONE);
+    if (answer.host_name != NULL) {
+        sim_note_storage_report(host);
+        OF(host)->counter += msk_run_list_acknowledge(sim_monitor_runs(host), self) ? 1 : 0;
+    }
+    return true;
+}
+
+static void
+check_in_change(void *host)
+{
+    sim_sleep(CHANGE_US);
+    (void) check_in(host); /* otherwise run_monitor() tries again */
+}
+
+void
+sim_check_in_soon(const SimHost *host)
+{
+    OF(host)->counter++;
+    if (sim_has_runs() && !OF(host)->has_changed) {
+        OF(host)->has_changed = true;
+        sim_start_on_site(check_in_change, &cloud.hosts[host - cloud.hosts]);
+    }
 }
 
 static void
@@ -48,19 +81,14 @@ run_monitor(void *data)
 
     sim_sleep((host - cloud.hosts) * 2 * SECOND);
     for (;;) {
-        bool gets_through = !host->off && !host->monitor_dead && !is_api_away();
-
-        if (gets_through) {
-            check_in(host);
-        }
-        sim_sleep(gets_through ? MSK_CHECK_IN_OFTEN_S * SECOND : RETRY_US);
+        sim_sleep(check_in(host) ? MSK_CHECK_IN_OFTEN_S * SECOND : RETRY_US);
     }
 }
 
 void
 sim_check_ins_begin(void)
 {
-    for (unsigned i = 0; cloud.has_check_ins && i < cloud.n_hosts; i++) {
+    for (unsigned i = 0; sim_has_runs() && i < cloud.n_hosts; i++) {
         sim_start_on_site(run_monitor, &cloud.hosts[i]);
     }
 }
@@ -91,9 +119,7 @@ void
 sim_announce_shutdown(const SimHost *host)
 {
     OF(host)->n_deaths_at_shutdown = host->n_deaths + 1;
-    if (cloud.has_check_ins && !host->monitor_dead && !is_api_away()) {
-        check_in(host);
-    }
+    sim_check_in_soon(host);
 }
 
 void
@@ -108,7 +134,7 @@ sim_freeze(SimHost *host, bool is_frozen)
 void
 sim_note_silence(void)
 {
-    for (unsigned i = 0; cloud.has_check_ins && i < cloud.n_hosts; i++) {
+    for (unsigned i = 0; sim_has_runs() && i < cloud.n_hosts; i++) {
         const SimHost *host = &cloud.hosts[i];
         bool is_heard = !host->off && !host->monitor_dead && !is_api_away() &&
                         sim_engine_since_us(NULL) != 0 && host->holds_us[SIM_HOLD_REMOVED] == 0 &&

@@ -8,6 +8,9 @@
 /** sim_check_ins_begin: if the site has them, the monitor of each host begins to check in. */
 void sim_check_ins_begin(void);
 
+/** sim_check_in_soon: the runs, the storages or the state of @host have changed. */
+void sim_check_in_soon(const SimHost *host);
+
 /** sim_check_in_cluster: a host monitor on a control host checks in.
  *  @is_member: (nullable) NULL if it cannot see its cluster. */
 void sim_check_in_cluster(bool (*is_member)(const SimHost *host));

@@ -7,6 +7,7 @@
 #include "compute/nova_client.h"
 #include "properties.h"
 #include "simulated_monitor.h"
+#include "simulated_spool.h"
 #include "simulation.h"
 
 #define BEAT_US       (10 * SECOND) /* Nova's report_interval, and its service_down_time */
@@ -152,6 +153,9 @@ sim_add_server(const char *uuid, SimHost *host, MskVmState vm_state)
     /* Nova creates no server that is off. A scenario says for itself who has stopped one. */
     if (vm_state == MSK_VM_STOPPED && cloud.is_history) {
         record(server, "stop", true, false);
+    }
+    for (unsigned i = 0; i < server->actions->len; i++) {
+        ((MskServerAction *) server->actions->pdata[i])->start_us -= 3600 * SECOND;
     }
     return server;
 }
@@ -305,31 +309,37 @@ is_dropped(SimServer *server, MskVmState vm_state)
     return true;
 }
 
-/* Its monitor reports each orderly end of a QEMU process, whoever has asked for it. */
 static void
 end_process(SimServer *server)
 {
-    bool has_run = (server->copies & bit(server->host)) != 0;
+    sim_end_process(server, server->host, MSK_STOPPED_DESTROYED);
+}
 
-    server->copies &= ~bit(server->host);
-    if (has_run) {
-        (void) sim_report_shutdown(server);
+static void
+end_without_nova(SimServer *server, MskStopped how)
+{
+    if (server->copies == 0) {
+        return;
+    }
+    sim_log("%s dies on %s", server->uuid, server->host->name);
+    sim_end_processes(server, how);
+    server->crashed_us = sim_now_us();
+    server->crashed_on = server->host;
+    if (server->task_state == NULL) { /* else what is being done to it ends first */
+        begin_job(server, notice_death, (Job){0});
     }
 }
 
 void
 sim_crash(SimServer *server)
 {
-    if (server->copies == 0) {
-        return;
-    }
-    sim_log("%s dies on %s", server->uuid, server->host->name);
-    server->copies = 0;
-    server->crashed_us = sim_now_us();
-    server->crashed_on = server->host;
-    if (server->task_state == NULL) { /* else what is being done to it ends first */
-        begin_job(server, notice_death, (Job){0});
-    }
+    end_without_nova(server, MSK_STOPPED_FAILED);
+}
+
+void
+sim_destroy(SimServer *server)
+{
+    end_without_nova(server, MSK_STOPPED_DESTROYED);
 }
 
 static void
@@ -346,7 +356,6 @@ flap(void *data)
 static void
 spawn(SimServer *server, SimHost *host)
 {
-    server->copies |= bit(host);
     server->life++;
     server->booted_us = sim_now_us();
     server->hangs = false;
@@ -354,7 +363,7 @@ spawn(SimServer *server, SimHost *host)
     server->had_io_errors = false;
     server->powered_itself_off = false;
     server->is_given_up = server->has_met_limit = false;
-    sim_monitor_note_start(server, host);
+    sim_start_process(server, host);
     server->is_boot_unreported = false;
     server->lost_with = NULL;
     check_copies(server);
@@ -602,7 +611,9 @@ fail_launch(SimServer *server, SimHost *target)
     server->n_failed_launches--;
     server->is_evacuation_lost = true;
     server->left_on |= bit(target);
-    while ((uuid = sim_report_server(server, target, SIM_IS_DOWN, died_us)) == NULL &&
+    sim_start_process(server, target);
+    sim_end_process(server, target, MSK_STOPPED_FAILED);
+    while (!cloud.reports_by_itself && (uuid = sim_report_server(server, target, SIM_IS_DOWN, died_us)) == NULL &&
            server->is_evacuation_lost) {
         sim_sleep(5 * SECOND);
     }
@@ -1781,15 +1792,10 @@ sim_shut_down(SimServer *server)
         return;
     }
     sim_log("the guest of %s powers itself off", server->uuid);
-    server->copies = 0;
+    sim_end_processes(server, MSK_STOPPED_SHUTDOWN);
     server->powered_itself_off = true;
     server->stopped_us = sim_now_us();
-    /* Without the notification nobody can tell this from a crash. */
-    if (sim_report_shutdown(server)) {
-        server->wish = SIM_WISH_OFF;
-    } else {
-        sim_forget_wish(server, SIM_EXEMPT_REFUSED_NOTIFICATION);
-    }
+    server->wish = SIM_WISH_OFF;
     begin_job(server, notice_death, (Job){0});
 }
 
@@ -1836,7 +1842,7 @@ sim_delete(SimServer *server)
     }
     sim_log("its owner deletes %s", server->uuid);
     server->wish = SIM_WISH_DELETED;
-    server->copies = 0;
+    sim_end_processes(server, MSK_STOPPED_DESTROYED);
     server->job++;
     record(server, "delete", true, false);
     set_state(server, MSK_VM_DELETED);
@@ -2020,7 +2026,7 @@ migrate_later(void *data)
     }
     sim_log("%s is migrated from %s to %s%s", server->uuid, server->host->name, job->target->name,
             server->copies == 0 ? ", and runs nowhere" : "");
-    server->copies = server->copies != 0 ? bit(job->target) : 0;
+    sim_move_process(server, server->host, job->target);
     server->host = job->target;
     end_task(server, server->copies == 0 && cloud.migration_errs ? MSK_VM_ERROR : MSK_VM_ACTIVE);
     if (cloud.loses_arrivals) { /* the source waits for its target's answer in vain */
@@ -2071,7 +2077,7 @@ migrate_without_task_later(void *data)
     set_migration(&server->live_migration, "completed");
     if (server->copies != 0) {
         sim_log("%s runs on %s, and Nova does not know", server->uuid, job->target->name);
-        server->copies = bit(job->target);
+        sim_move_process(server, server->host, job->target);
     }
 }
 
@@ -2099,12 +2105,6 @@ sim_power_off(SimHost *host)
     host->off = true;
     host->n_deaths++;
     host->died_us = sim_now_us();
-    for (unsigned i = 0; i < cloud.n_servers; i++) {
-        if ((cloud.servers[i].copies & bit(host)) != 0) {
-            cloud.servers[i].copies &= ~bit(host);
-            cloud.servers[i].crashed_us = sim_now_us();
-        }
-    }
 }
 
 void
@@ -2140,6 +2140,7 @@ sim_power_on(SimHost *host)
     if (cloud.on_power != NULL) {
         cloud.on_power(host, true);
     }
+    sim_monitor_host_booted(host);
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
@@ -2162,7 +2163,6 @@ sim_power_on(SimHost *host)
             begin_job(server, notice_death, (Job){0});
         }
     }
-    sim_monitor_host_booted(host);
 }
 
 /* Those of servers that are elsewhere, once nova-compute runs. */

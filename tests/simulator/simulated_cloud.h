@@ -124,7 +124,6 @@ typedef struct {
     bool powered_itself_off;     /* its guest did, and nobody has started it since */
     const SimHost *crashed_on;   /* (nullable) where its QEMU last died */
     unsigned ran_on;             /* a bit for each host that went down while it ran there */
-    int64_t ran_since_us[SIM_MAX_HOSTS]; /* when that QEMU process began */
     const SimHost *storage_failed_on;    /* (nullable) */
     bool paused_by_storage;
     bool had_io_errors;     /* its present guest */
@@ -197,8 +196,9 @@ typedef enum {
 typedef struct {
     bool is_libvirt;
     SimMonitors monitors;
-    bool has_check_ins;
-    bool api_away;   /* for check-ins */
+    bool reports_by_itself; /* otherwise a scenario says when crashes are reported */
+    bool posts_twice;       /* each crash and hang */
+    bool api_away;          /* for the monitors on the compute hosts */
     bool is_history; /* monitors and operators behave like real ones, and not as a scenario says */
     bool has_python_api;
     int64_t shutdown_us; /* from the stop of a host's servers until it is off */
@@ -275,6 +275,7 @@ MskCompute *sim_compute_new(void);
 /* ---- what happens to a server, and what its owner does -------------------------------------- */
 
 void sim_crash(SimServer *server);        /* its QEMU dies */
+void sim_destroy(SimServer *server); /* with virsh */
 void sim_halt(SimServer *server);         /* its guest or a disk hangs */
 void sim_shut_down(SimServer *server);    /* its guest powers it off, without Nova */
 void sim_stop(SimServer *server);         /* by its owner */

@@ -8,6 +8,7 @@
 #include "compute/kvm_client.h"
 #include "properties.h"
 #include "simulated_monitor.h"
+#include "simulated_spool.h"
 #include "simulation.h"
 
 #define AWAY_US     (3 * SECOND) /* until a host that is off is given up */
@@ -93,7 +94,11 @@ set_state(SimServer *server, SimHost *host, MskVmState vm_state, MskStopReason r
     domain->vm_state = vm_state;
     domain->stop_reason = reason;
     if (vm_state == MSK_VM_STOPPED) {
-        server->copies &= ~bit(host);
+        sim_end_process(server, host,
+                        reason == MSK_STOP_FAILURE    ? MSK_STOPPED_FAILED
+                        : reason == MSK_STOP_SAVED    ? MSK_STOPPED_SAVED
+                        : reason == MSK_STOP_MIGRATED ? MSK_STOPPED_MIGRATED
+                                                      : MSK_STOPPED_DESTROYED);
     }
     update(server);
 }
@@ -157,7 +162,7 @@ sim_guest_crash(SimServer *server)
 {
     if (server->copies != 0) {
         sim_log("%s dies on %s", server->uuid, server->host->name);
-        server->copies = 0;
+        sim_end_processes(server, MSK_STOPPED_FAILED);
         server->crashed_us = sim_now_us();
         server->crashed_on = server->host;
         begin_job(server, notice_death, (Job){.target = server->host});
@@ -178,14 +183,13 @@ flap(void *data)
 static void
 boot(SimServer *server, SimHost *host)
 {
-    server->copies |= bit(host);
     server->life++;
     server->booted_us = sim_now_us();
     server->hangs = false;
     server->paused_by_storage = false;
     server->had_io_errors = false;
     server->is_given_up = server->has_met_limit = false;
-    sim_monitor_note_start(server, host);
+    sim_start_process(server, host);
     server->lost_with = NULL;
     server->last_ran_on = host;
     server->arrived_us = 0;
@@ -281,9 +285,12 @@ stop(const Request *request, GError **error)
 }
 
 static void
-report_stop(void *server)
+report_stop(void *data)
 {
-    (void) sim_report_shutdown(server); /* the inventory sees it too */
+    SimServer *server = data;
+
+    sim_report_event(server, server->host, MSK_EVENT_LIFECYCLE, MSK_EVENT_STOPPED_SHUTDOWN,
+                     sim_now_us());
 }
 
 static bool
@@ -297,7 +304,7 @@ shut_down(const Request *request, GError **error)
     server->wish = server->order == SIM_ORDER_STOP ? SIM_WISH_OFF : server->wish;
     bool done = stop(request, error);
 
-    if (done && server->order == SIM_ORDER_STOP && sim_has_c_monitors()) {
+    if (done && server->order == SIM_ORDER_STOP && sim_has_c_monitors() && !cloud.reports_by_itself) {
         sim_start_on_site(report_stop, server);
     }
     return done;
@@ -617,7 +624,7 @@ describe(MskCompute *driver, SimServer *server, const SimHost *host)
     self->name = g_strdup(server->uuid);
     self->host = g_strdup(host->name);
     self->vm_state = domain->vm_state;
-    self->domain_id = domain->vm_state != MSK_VM_STOPPED ? server->life + 1 : 0;
+    self->domain_id = domain->vm_state != MSK_VM_STOPPED ? (unsigned) sim_domain_id(server, host) : 0;
     self->stop_reason = compare_with_failure((Driver *) driver, server, host);
     self->is_held_by_migration = domain->vm_state == MSK_VM_OTHER;
     self->is_redefined = self->stop_reason != domain->stop_reason;
@@ -946,7 +953,7 @@ sim_guest_vanish(SimServer *server)
 {
     sim_log("%s vanishes", server->uuid);
     server->wish = SIM_WISH_DELETED;
-    server->copies = 0;
+    sim_end_processes(server, MSK_STOPPED_DESTROYED);
     owners[index_of(server)].definition++;
     *domain_of(server, server->host) = (Domain){0};
     update(server);
@@ -1005,7 +1012,7 @@ migrate_later(void *data)
         return;
     }
     sim_log("%s is migrated from %s to %s", server->uuid, source->name, job->target->name);
-    server->copies = bit(job->target);
+    sim_move_process(server, source, job->target);
     server->last_ran_on = job->target;
     server->arrived_us = sim_now_us();
     if (source->holds_us[SIM_HOLD_REMOVED] != 0 || source->libvirtd_down) {
@@ -1066,6 +1073,7 @@ sim_libvirt_boot(SimHost *host)
     if (cloud.on_power != NULL) {
         cloud.on_power(host, true);
     }
+    sim_monitor_host_booted(host);
     sim_libvirt_restart(host);
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
@@ -1087,5 +1095,4 @@ sim_libvirt_boot(SimHost *host)
             boot(server, host);
         }
     }
-    sim_monitor_host_booted(host);
 }

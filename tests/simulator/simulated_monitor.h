@@ -1,47 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #pragma once
 
-/* simulated_monitor: what happens to the host and the storage of a server, and what the instance
- * monitor of that host reports of it. For both kinds of cloud. */
+/*
+ * simulated_monitor: the QEMU processes of each host, and the instance monitor that watches them.
+ * The monitor is the real state machine (instance_life.h) with the real list of runs. It gets the
+ * events of libvirt and of the pidfd, and libvirt's list after it has missed some. What it reports
+ * goes to simulated_spool.h and simulated_check_ins.h. For both kinds of cloud.
+ */
 
+#include "monitor/instance/instance_life.h"
+#include "monitor/instance/run_list.h"
 #include "simulated_cloud.h"
 
-/** sim_monitor_delay: (nullable) Returns: how long after a boot the monitor reaches the API. */
-extern int64_t (*sim_monitor_delay)(void);
+/** sim_monitor_begin: the servers that run have done so for an hour. */
+void sim_monitor_begin(void);
+/** sim_monitor_catch_up: every second, for monitors and libvirt daemons that are back. */
+void sim_monitor_catch_up(void);
 
-/** sim_monitor_host_goes_down: it remembers which servers ran there. */
+/* These keep SimServer.copies. An end or a move of a process that does not run does nothing. */
+void sim_start_process(SimServer *server, const SimHost *host);
+void sim_end_process(SimServer *server, const SimHost *host, MskStopped how);
+void sim_end_processes(SimServer *server, MskStopped how); /* on all hosts */
+void sim_move_process(SimServer *server, const SimHost *source, const SimHost *target);
+bool sim_runs_on(const SimServer *server, const SimHost *host);
+
+/** sim_domain_id: Returns: libvirt's ID of its present or last process on @host. */
+int sim_domain_id(const SimServer *server, const SimHost *host);
+/** sim_present_run: Returns: the number of its present or last run on @host, or 0. */
+int64_t sim_present_run(const SimServer *server, const SimHost *host);
+/** sim_find_ended_run: Returns: the number of its last run on @host that had ended so by @at_us. If
+ *  there is none, that of a run before the simulation. */
+int64_t sim_find_ended_run(const SimServer *server, const SimHost *host, MskRunState end,
+                           int64_t at_us);
+/** sim_monitor_runs: Returns: (transfer none) */
+MskRunList *sim_monitor_runs(const SimHost *host);
+
+/** sim_monitor_host_goes_down: it loses its power, and its processes end unseen. */
 void sim_monitor_host_goes_down(const SimHost *host);
-/** sim_monitor_host_booted: and reports them, if the cloud has monitors. */
-void sim_monitor_host_booted(SimHost *host);
+/** sim_monitor_host_booted: before anything is started there. */
+void sim_monitor_host_booted(const SimHost *host);
 
 /** sim_host_shut_down: in good order: it stops its servers first. Blocks. */
 void sim_host_shut_down(SimHost *host);
-
-/** sim_storage_fail: @pauses: otherwise its guest is given errors. */
-void sim_storage_fail(SimServer *server, bool pauses);
-void sim_storage_restore(SimServer *server);
-
-/** sim_monitor_has_backlog: whether it has still to report the boot of @host. A spool keeps its
- *  order, so it cannot report anything else before that. */
-bool sim_monitor_has_backlog(const SimHost *host);
-
-/** sim_probe_finds: from now on the monitors report one pool, which each instance uses, and that of
- *  @host finds it so. @health: its name, or "silent" for a monitor that sends nothing. */
-void sim_probe_finds(const SimHost *host, const char *health);
-
-/** sim_probe_justifies_fencing: whether its last report is of a pool that has hung or failed for
- *  the default timeout. */
-bool sim_probe_justifies_fencing(const SimHost *host);
-
-/** sim_follow_storage: a server that comes back to a host where its storage has failed gets I/O
- *  errors again, and only then does the monitor report it again. */
-void sim_follow_storage(SimServer *server);
-
-/** sim_note_fence_request: after `host fence`, a shorter outage justifies the fencing. */
-void sim_note_fence_request(const SimHost *host, bool is_requested);
-
-/** sim_monitor_begin: the first storage report of each plain KVM host, which shows its monitor. */
-void sim_monitor_begin(void);
-
-/** sim_monitor_note_start: the monitor repeats an outage that lasts for a new QEMU process. */
-void sim_monitor_note_start(SimServer *server, const SimHost *host);

@@ -8,8 +8,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/datetime.h"
-#include "base/vm_events.h"
 #include "base/error.h"
 #include "engine/loop/engine.h"
 #include "engine/settings/engine_settings.h"
@@ -19,6 +17,7 @@
 #include "simulated_database.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
+#include "simulated_storage.h"
 #include "store/records/claims.h"
 #include "store/records/event_rows.h"
 #include "store/records/host_edit.h"
@@ -427,6 +426,7 @@ sim_begin(const char *method)
     sim_cloud_begin();
     sim_libvirt_begin();
     sim_monitor_begin();
+    sim_storage_begin();
     sim_check_ins_begin();
 }
 
@@ -705,88 +705,17 @@ bool
 sim_is_kept(MskStoreResult answer)
 {
     return answer == MSK_STORE_DONE ||
-           (cloud.is_history && !cloud.has_python_api && answer != MSK_STORE_NOT_FOUND);
+           (cloud.reports_by_itself && !cloud.has_python_api && answer != MSK_STORE_NOT_FOUND);
 }
 
-static int64_t
-monitor_time_us(const SimHost *host, int64_t happened_us)
-{
-    return g_get_real_time() + host->clock_us - (sim_now_us() - happened_us);
-}
-
-/* @payload: (transfer full) */
-static char *
-report(const SimHost *host, const char *type, char *payload, int64_t happened_us)
-{
-    char *uuid = NULL;
-
-    (void) sim_post(host, type, payload, monitor_time_us(host, happened_us), &uuid);
-    g_free(payload);
-    return uuid;
-}
-
-char *
-sim_report_server(SimServer *server, const SimHost *host, SimIncident incident, int64_t happened_us)
-{
-    server->impaired_life = incident == SIM_HANGS ? server->life : server->impaired_life;
-    char *uuid =
-        report(host, "VM",
-               g_strdup_printf("{\"event\": \"%s\", \"instance_uuid\": \"%s\", "
-                               "\"vir_domain_event\": \"STOPPED_FAILED\"}",
-                               incident == SIM_HANGS ? "QEMU_GUEST_AGENT_ERROR" : "LIFECYCLE",
-                               server->uuid),
-               happened_us);
-
-    if (uuid != NULL &&
-        (host == server->host || (host == server->crashed_on && server->copies == 0))) {
-        server->reported_life = server->life;
-    }
-    return uuid;
-}
-
-MskStoreResult
-sim_report_event(const SimServer *server, const SimHost *host, const char *event,
-                 const char *detail, int64_t happened_us)
-{
-    if (recovery_method == NULL) { /* the simulation has not begun */
-        return MSK_STORE_NOT_FOUND;
-    }
-    SimMachine *caller = sim_enter(&outside);
-    g_autofree char *started_at = g_str_equal(detail, MSK_VM_EVENT_HOST_BOOTED)
-                                      ? msk_datetime_format_rest(monitor_time_us(
-                                            host, server->ran_since_us[host - cloud.hosts]))
-                                      : NULL;
-    json_auto_t *object =
-        json_pack("{s:s, s:s, s:s, s:s*}", "event", event, "instance_uuid", server->uuid,
-                  "vir_domain_event", detail, MSK_VM_KEY_STARTED_AT, started_at);
-    g_autofree char *payload = json_dumps(object, 0);
-    MskStoreResult answer = sim_post(host, "VM", payload, monitor_time_us(host, happened_us), NULL);
-
-    (void) sim_enter(caller);
-    return answer;
-}
-
-void
-sim_report_found_end(const SimServer *server, const SimHost *host, const char *detail,
-                     int64_t started_us)
+int64_t
+sim_host_time_us(const SimHost *host, int64_t at_us)
 {
     SimMachine *caller = sim_enter(&outside);
-    g_autofree char *started_at = msk_datetime_format_rest(monitor_time_us(host, started_us));
-    g_autofree char *payload =
-        g_strdup_printf("{\"event\": \"LIFECYCLE\", \"instance_uuid\": \"%s\", "
-                        "\"vir_domain_event\": \"%s\", \"started_at\": \"%s\"}",
-                        server->uuid, detail, started_at);
+    int64_t now_us = g_get_real_time();
 
-    g_assert_true(
-        sim_is_kept(sim_post(host, "VM", payload, monitor_time_us(host, sim_now_us()), NULL)));
     (void) sim_enter(caller);
-}
-
-bool
-sim_report_shutdown(const SimServer *server)
-{
-    return sim_is_kept(
-        sim_report_event(server, server->host, "LIFECYCLE", "STOPPED_SHUTDOWN", sim_now_us()));
+    return now_us + host->clock_us - (sim_now_us() - at_us);
 }
 
 char *
@@ -817,7 +746,10 @@ sim_report_host_missed(SimHost *host)
 char *
 sim_report_process(const SimHost *host, const char *name, int64_t happened_us)
 {
-    return report(host, "PROCESS",
-                  g_strdup_printf("{\"event\": \"STOPPED\", \"process_name\": \"%s\"}", name),
-                  happened_us);
+    g_autofree char *payload =
+        g_strdup_printf("{\"event\": \"STOPPED\", \"process_name\": \"%s\"}", name);
+    char *uuid = NULL;
+
+    (void) sim_post(host, "PROCESS", payload, sim_host_time_us(host, happened_us), &uuid);
+    return uuid;
 }

@@ -129,21 +129,11 @@ MskStoreResult sim_post(const SimHost *host, const char *type, const char *paylo
 /** sim_is_kept: whether the engines can learn of a notification that got this answer. */
 bool sim_is_kept(MskStoreResult answer);
 
-typedef enum { SIM_IS_DOWN, SIM_HANGS } SimIncident;
+/** sim_host_time_us: Returns: the time @at_us of sim_now_us() by the clock of @host. */
+int64_t sim_host_time_us(const SimHost *host, int64_t at_us);
 
-/** sim_report_server, sim_report_host, sim_report_process: @host: whose monitor reports it.
- *  @happened_us: on sim_now_us(). Returns: (transfer full) (nullable) the uuid of the notification;
- *  NULL when it was refused. */
-char *sim_report_server(SimServer *server, const SimHost *host, SimIncident incident,
-                        int64_t happened_us);
-/** sim_report_shutdown: the orderly end of its QEMU process. Returns: sim_is_kept(). */
-bool sim_report_shutdown(const SimServer *server);
-/** sim_report_found_end: a monitor that was down finds that a QEMU process has ended. */
-void sim_report_found_end(const SimServer *server, const SimHost *host, const char *detail,
-                          int64_t started_us);
-/** sim_report_event: any other event of a server. Returns: as sim_post(). */
-MskStoreResult sim_report_event(const SimServer *server, const SimHost *host, const char *event,
-                                const char *detail, int64_t happened_us);
+/** sim_report_host, sim_report_process: @happened_us: on sim_now_us().
+ *  Returns: (transfer full) (nullable) the uuid of the notification; NULL when it was refused. */
 char *sim_report_host(SimHost *host, bool fenced, int64_t happened_us);
 char *sim_report_host_missed(SimHost *host); /* its cluster has not fenced it */
 char *sim_report_process(const SimHost *host, const char *name, int64_t happened_us);

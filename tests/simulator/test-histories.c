@@ -9,7 +9,7 @@
 #include "properties.h"
 #include "simulated_cluster.h"
 #include "simulated_libvirt.h"
-#include "simulated_monitor.h"
+#include "simulated_spool.h"
 #include "simulated_programs.h"
 #include "simulation.h"
 
@@ -62,6 +62,13 @@ set_options(void)
                                      : "host_failure.storm_needs_release=false");
 }
 
+/* So a notification and the check-in with its run arrive in either order. */
+static int64_t
+spool_delay(void)
+{
+    return report_delay() + (chance(0.5) ? seconds(1) : 0);
+}
+
 static void
 set_up(void)
 {
@@ -78,7 +85,8 @@ set_up(void)
     if (wanted.grade != 0) {
         site.keeps_second_grade = wanted.grade == SIM_GRADE_SECOND;
     }
-    sim_monitor_delay = report_delay;
+    cloud.reports_by_itself = true;
+    sim_monitor_delay = spool_delay;
     if (cloud.is_libvirt) {
         cloud.call_us = SECOND / 1000;
         cloud.notice_us = 0;
@@ -96,6 +104,7 @@ set_up(void)
         method = chance(0.5) ? "auto_priority" : "rh_priority";
     }
     sim_set_up_site();
+    cloud.posts_twice = site.has_duplicate_reports;
     set_options();
     sim_begin(method);
     if (site.engine_host != NULL) {

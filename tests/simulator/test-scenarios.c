@@ -18,6 +18,8 @@
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
 #include "simulated_programs.h"
+#include "simulated_spool.h"
+#include "simulated_storage.h"
 #include "store/records/host_states.h"
 #include "store/records/instance_records.h"
 
@@ -111,20 +113,25 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
     } else if (strcmp(what, "reported") == 0) {
         g_free(sim_report_server(server, server->host, SIM_IS_DOWN, sim_now_us()));
     } else if (strcmp(what, "panic-reported") == 0) {
-        (void) sim_report_event(server, server->host, "LIFECYCLE", "CRASHED_PANICKED",
-                                sim_now_us());
+        sim_report_event(server, server->host, "LIFECYCLE", "CRASHED_PANICKED", sim_now_us());
+    } else if (strcmp(what, "hang-reported") == 0) {
+        g_free(sim_report_server(server, server->host, SIM_HANGS, sim_now_us()));
+    } else if (strcmp(what, "vanishes-after-start") == 0) {
+        for (unsigned life = server->life; server->life == life;) {
+            sim_sleep(SECOND / 1000);
+        }
+        sim_sleep(duration(argument));
+        sim_guest_vanish(server);
     } else if (strcmp(what, "wanted") == 0) {
         server->wish = SIM_WISH_ON;
     } else if (strcmp(what, "stop-reported") == 0) {
-        (void) sim_report_event(server, server->host, "LIFECYCLE", "STOPPED_SHUTDOWN",
-                                sim_now_us());
+        sim_report_event(server, server->host, "LIFECYCLE", "STOPPED_SHUTDOWN", sim_now_us());
     } else if (strcmp(what, "spooled-crash") == 0 || strcmp(what, "spooled-stop") == 0) {
         g_auto(GStrv) parts = g_strsplit(argument, "@", 2); /* HOST@SECONDS */
 
-        (void) sim_report_event(server, sim_find_host(parts[0]), "LIFECYCLE",
-                                g_str_has_suffix(what, "crash") ? "STOPPED_FAILED"
-                                                                : "STOPPED_SHUTDOWN",
-                                g_ascii_strtoll(parts[1], NULL, 10) * G_USEC_PER_SEC);
+        sim_report_event(server, sim_find_host(parts[0]), "LIFECYCLE",
+                         g_str_has_suffix(what, "crash") ? "STOPPED_FAILED" : "STOPPED_SHUTDOWN",
+                         g_ascii_strtoll(parts[1], NULL, 10) * G_USEC_PER_SEC);
     } else if (strcmp(what, "found-crashed") == 0 || strcmp(what, "found-stopped") == 0) {
         g_auto(GStrv) parts = g_strsplit(argument, "@", 2); /* HOST@SECONDS of its start there */
 
@@ -144,14 +151,6 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
     return true;
 }
 
-/* With virsh, as a program of the flow may do to a guest that hangs. */
-static void
-destroy(SimServer *server)
-{
-    (void) sim_report_shutdown(server);
-    sim_crash(server);
-}
-
 static bool
 happen_to_server(SimServer *server, const char *what, const char *argument)
 {
@@ -159,7 +158,7 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
         {"crashes", sim_crash},        {"hangs", sim_halt},           {"stopped", sim_stop},
         {"started", sim_start_server}, {"deleted", sim_delete},       {"evacuated", sim_evacuate},
         {"rebooted", sim_reboot},      {"shuts-down", sim_shut_down}, {"snapshot", sim_snapshot},
-        {"resized", sim_resize},       {"rebuilt", sim_rebuild},      {"destroyed", destroy}};
+        {"resized", sim_resize},       {"rebuilt", sim_rebuild},      {"destroyed", sim_destroy}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(deeds); i++) {
         if (strcmp(deeds[i].what, what) == 0) {
@@ -187,8 +186,13 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
         return true;
     }
     if (strcmp(what, "spooled-outage") == 0) { /* SECONDS */
-        (void) sim_report_event(server, server->host, "IO_ERROR", "STORAGE_FAILED",
-                                g_ascii_strtoll(argument, NULL, 10) * G_USEC_PER_SEC);
+        sim_report_event(server, server->host, "IO_ERROR", "STORAGE_FAILED",
+                         g_ascii_strtoll(argument, NULL, 10) * G_USEC_PER_SEC);
+        return true;
+    }
+    if (strcmp(what, "stopped-as-engine") == 0) { /* with its account in Nova */
+        sim_stop(server);
+        ((MskServerAction *) server->actions->pdata[0])->ours = true;
         return true;
     }
     if (strcmp(what, "unwanted") == 0) {
@@ -200,7 +204,8 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
         return true;
     }
     if (strcmp(what, "cleaned-up") == 0) { /* with virsh, on the target that has forgotten it */
-        server->copies = server->left_on = 0;
+        sim_end_processes(server, MSK_STOPPED_DESTROYED);
+        server->left_on = 0;
         server->is_forgotten_running = false;
         return true;
     }
@@ -674,6 +679,12 @@ happen(void *data)
         if (sim_count_runs(words[3]) != strtoul(words[4], NULL, 10)) {
             sim_fail("program %s has run %u times", words[3], sim_count_runs(words[3]));
         }
+    } else if (strcmp(words[2], "expect-starts") == 0) {
+        if (sim_find_server(words[3])->life - 1 != strtoul(words[4], NULL, 10)) {
+            sim_fail("%s was started %u times", words[3], sim_find_server(words[3])->life - 1);
+        }
+    } else if (strcmp(words[3], "clock-steps") == 0) {
+        sim_find_host(words[2])->clock_us += duration(words[4]);
     } else if (strcmp(words[2], "expect-order") == 0) {
         check_order(words + 3);
     } else if (strcmp(words[2], "storage") == 0) {
@@ -864,22 +875,42 @@ set_duration(const char *word, const char *seconds)
     return false;
 }
 
+static SimMonitors
+find_monitors(char **words)
+{
+    static const char *const names[] = {[SIM_MONITORS_NONE] = "none",
+                                        [SIM_MONITORS_PYTHON] = "python",
+                                        [SIM_MONITORS_0_4_0] = "0.4.0"};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(names); i++) {
+        if (g_strcmp0(words[1], names[i]) == 0) {
+            return (SimMonitors) i;
+        }
+    }
+    misunderstand(words);
+}
+
 static void
 read_line(char **words)
 {
     const char *word = words[0];
     unsigned number = words[1] != NULL ? (unsigned) strtoul(words[1], NULL, 10) : 0;
 
+    if (strcmp(word, "check-ins") == 0 || (strcmp(word, "monitors") == 0 && words[1] == NULL)) {
+        return; /* both are the default */
+    }
     if (strcmp(word, "libvirt") == 0) {
         cloud.is_libvirt = true;
         cloud.call_us = SECOND / 1000;
         cloud.notice_us = 0;
     } else if (strcmp(word, "monitors") == 0) {
-        cloud.monitors = SIM_MONITORS_0_4_0;
+        cloud.monitors = find_monitors(words);
     } else if (strcmp(word, "third-grade") == 0) {
         sim_leave_second_grade(NULL, "the scenario says so");
-    } else if (strcmp(word, "check-ins") == 0) {
-        cloud.has_check_ins = true;
+    } else if (strcmp(word, "self-reporting") == 0) {
+        cloud.reports_by_itself = true;
+    } else if (strcmp(word, "host-ahead") == 0) {
+        cloud.hosts[0].clock_us = duration(words[1]);
     } else if (strcmp(word, "devices") == 0) {
         sim_set(SIM_CHECK_DEVICES);
     } else if (strcmp(word, "device-of") == 0) {
@@ -1149,6 +1180,7 @@ simulate(void *data)
     const Scenario *scenario = data;
 
     plan.method = "auto";
+    cloud.monitors = SIM_MONITORS_CURRENT;
     plan.deeds = g_ptr_array_new();
     (void) sim_add_host("host");
     for (char **line = scenario->lines; *line != NULL; line++) {

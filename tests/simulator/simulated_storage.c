@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "simulated_storage.h"
+
+#include "base/vm_events.h"
+#include "simulated_check_ins.h"
+#include "simulated_monitor.h"
+#include "simulated_spool.h"
+#include "simulation.h"
+#include "store/records/storage_reports.h"
+
+/* ---- storage ----------------------------------------------------------------------------- */
+
+static void
+report(SimServer *server, const SimHost *host, const char *detail)
+{
+    sim_spool_report((SimReport){server, host, "IO_ERROR", detail, .run = sim_present_run(server, host)});
+}
+
+void
+sim_storage_fail(SimServer *server, bool pauses)
+{
+    sim_log("the storage of %s fails", server->uuid);
+    server->storage_failed_on = server->host;
+    server->has_left_storage = server->is_outage_given_up = false;
+    server->storage_reported_us = 0;
+    server->paused_by_storage = server->paused_by_storage || pauses;
+    server->had_io_errors = server->had_io_errors || !pauses;
+    server->hangs = server->hangs || !pauses;
+    report(server, server->host, MSK_VM_EVENT_STORAGE_FAILED);
+}
+
+void
+sim_storage_note_start(SimServer *server, const SimHost *host)
+{
+    if (server->storage_failed_on == host) {
+        server->storage_reported_us = 0;
+        report(server, host, MSK_VM_EVENT_STORAGE_FAILED);
+    }
+}
+
+void
+sim_follow_storage(SimServer *server)
+{
+    const SimHost *host = server->storage_failed_on;
+
+    if (host != NULL && server->copies != 0 && !sim_runs_on(server, host)) {
+        server->has_left_storage = true;
+        server->storage_reported_us = 0;
+    } else if (host != NULL && server->has_left_storage && server->host == host &&
+               sim_runs_on(server, host)) {
+        sim_storage_fail(server, false);
+    }
+}
+
+void
+sim_storage_restore(SimServer *server)
+{
+    SimHost *host = &cloud.hosts[server->storage_failed_on - cloud.hosts];
+
+    while (host->off) {
+        sim_sleep(SECOND); /* its monitor is on that host */
+    }
+    bool had_errors = server->had_io_errors && sim_runs_on(server, host);
+
+    sim_log("the storage of %s works again", server->uuid);
+    server->storage_failed_on = NULL;
+    server->impaired_life = had_errors ? server->life : server->impaired_life;
+    report(server, host, had_errors ? MSK_VM_EVENT_HAD_IO_ERRORS : MSK_VM_EVENT_STORAGE_RESTORED);
+}
+
+/* ---- storage probes ---------------------------------------------------------------------- */
+
+static struct {
+    const char *health;
+    int64_t since_us;
+    bool is_requested;   /* `host fence` */
+    int64_t lost_for_us; /* by its last report that was stored */
+} probes[SIM_MAX_HOSTS];
+
+MskStorageReport *
+sim_storage_report(const SimHost *host)
+{
+    size_t at = (size_t) (host - cloud.hosts);
+    const char *health = probes[at].health;
+    json_auto_t *none = json_array();
+
+    if (health == NULL || g_str_equal(health, "silent")) {
+        return health == NULL ? msk_storage_report_parse(none, none, NULL) : NULL;
+    }
+    json_auto_t *storages =
+        json_pack("[{s:s, s:s, s:s, s:I}]", "name", "rbd:vms", "health", health, "source", "fsid",
+                  "seconds", (json_int_t) ((sim_now_us() - probes[at].since_us) / SECOND));
+    MskStorageReport *report = msk_storage_report_parse(storages, none, NULL);
+
+    g_assert_nonnull(report);
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        MskStorageUser user = {.storages = 1, .runs = true};
+
+        if (sim_runs_on(&cloud.servers[i], host)) {
+            (void) g_strlcpy(user.uuid, cloud.servers[i].uuid, sizeof user.uuid); /* short */
+            g_array_append_val(report->users, user);
+        }
+    }
+    return report;
+}
+
+void
+sim_note_storage_report(const SimHost *host)
+{
+    size_t at = (size_t) (host - cloud.hosts);
+    const char *health = probes[at].health;
+
+    if (health != NULL && !g_str_equal(health, "silent")) {
+        bool is_lost = g_str_equal(health, "hung") || g_str_equal(health, "failed");
+
+        probes[at].lost_for_us = is_lost ? sim_now_us() - probes[at].since_us : 0;
+        probes[at].is_requested = probes[at].is_requested && !g_str_equal(health, "ok");
+    }
+}
+
+/* A monitor of 0.4.0 posts it by itself. */
+static void
+report_storage(const SimHost *host)
+{
+    if (sim_has_runs()) {
+        sim_check_in_soon(host);
+        return;
+    }
+    g_autoptr(MskStorageReport) report = sim_storage_report(host);
+    g_auto(MskRecordChanged) changed = {0};
+
+    if (report != NULL && !host->off && !host->monitor_dead &&
+        msk_store_storage_report_put(sim_store(), host->name, report, &changed, NULL) ==
+            MSK_STORE_DONE) {
+        sim_note_storage_report(host);
+    }
+}
+
+void
+sim_storage_begin(void)
+{
+    for (unsigned i = 0; cloud.is_libvirt && cloud.monitors == SIM_MONITORS_0_4_0 &&
+                         !cloud.has_python_api && i < cloud.n_hosts;
+         i++) {
+        report_storage(&cloud.hosts[i]);
+    }
+}
+
+static void
+probe_storages(void *data G_GNUC_UNUSED)
+{
+    for (;; sim_sleep(MSK_STORAGE_OUTAGE_REPORT_S * SECOND)) {
+        for (unsigned i = 0; i < cloud.n_hosts; i++) {
+            report_storage(&cloud.hosts[i]);
+        }
+    }
+}
+
+void
+sim_probe_finds(const SimHost *host, const char *health)
+{
+    if (probes[0].health == NULL) {
+        for (unsigned i = 0; i < SIM_MAX_HOSTS; i++) {
+            probes[i].health = "ok";
+        }
+        msk_task_start("probes", probe_storages, NULL);
+    }
+    sim_log("the probe of %s finds: %s", host->name, health);
+    probes[host - cloud.hosts].health = health;
+    probes[host - cloud.hosts].since_us = sim_now_us();
+}
+
+void
+sim_note_fence_request(const SimHost *host, bool is_requested)
+{
+    probes[host - cloud.hosts].is_requested = is_requested;
+    report_storage(host);
+}
+
+bool
+sim_probe_justifies_fencing(const SimHost *host)
+{
+    size_t at = (size_t) (host - cloud.hosts);
+
+    return probes[at].lost_for_us >= (probes[at].is_requested ? 30 : 180) * SECOND;
+}
