@@ -20,9 +20,9 @@ engine = static_library('engine',
   'loop/rpc_server.c', 'move/evacuation.c', 'move/move_round.c', 'move/move_turn.c', 'move/pace.c',
   'move/recovery_method.c', 'nova/compute_service.c', 'nova/evacuation_step.c', 'nova/heartbeats.c',
   'nova/held_moves.c', 'nova/instance_actions.c', 'nova/late_target.c', 'nova/lost_evacuation.c',
-  'nova/move_reading.c', 'nova/move_request.c', 'nova/move_wanted.c', 'nova/nova_host.c',
+  'nova/move_reading.c', 'nova/move_request.c', 'nova/move_wish.c', 'nova/nova_host.c',
   'nova/nova_instance.c', 'nova/nova_move.c', 'nova/nova_survey.c', 'nova/nova_work.c',
-  'nova/nova_record.c', 'nova/survey_queries.c',
+  'nova/nova_facts.c', 'nova/nova_record.c', 'nova/survey_queries.c',
   'nova/process_recovery.c', 'nova/refusals.c', 'nova/server_poller.c', 'nova/survey_groups.c',
   'nova/survey_instances.c', 'plan/forecast.c', 'plan/instance_rules.c', 'plan/planner.c',
   'core/instance_notice.c', 'core/should_run.c',
@@ -40,7 +40,8 @@ foreach name : [
     'host/liveness', 'host/next_step', 'host/silence',
     'instance/next_step', 'instance/restart_decision',
     'libvirt/guest_wish', 'libvirt/host_boot', 'loop/engine_lock', 'move/pace',
-    'nova/evacuation_step', 'nova/heartbeats', 'nova/instance_actions', 'nova/refusals',
+    'nova/evacuation_step', 'nova/heartbeats', 'nova/instance_actions', 'nova/nova_facts',
+    'nova/refusals',
     'plan/instance_rules', 'plan/planner', 'settings/engine_settings', 'settings/recovery_flow']
   place = name.split('/')
   title = name == 'instance/next_step' ? name.underscorify() : place[1]

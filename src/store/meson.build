@@ -8,11 +8,11 @@ common_steps = ['0001-8f848eb45d03', '0002-8bdf5929c5a6', '0003-13adff5efb9a', '
 foreach kind, own_steps : {
   'sqlite': ['0007-guests', '0008-indexes', '0009-states', '0010-converted', '0011-down-instances',
              '0012-records', '0013-placements', '0014-work', '0015-storage', '0016-monitors',
-             '0017-findings', '0018-devices', '0019-messages', '0020-runs'],
+             '0017-findings', '0018-devices', '0019-messages', '0020-runs', '0021-wishes'],
   'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted',
               '0012-down-instances', '0013-records', '0014-placements', '0015-work',
               '0016-storage', '0017-monitors', '0018-findings', '0019-devices',
-              '0020-messages', '0021-runs'],
+              '0020-messages', '0021-runs', '0022-wishes'],
 }
   steps = []
   foreach step : common_steps + own_steps
@@ -36,6 +36,7 @@ store = static_library('store',
   'records/engine_rows.c', 'records/event.c', 'records/event_rows.c', 'records/evidence.c',
   'records/host_edit.c', 'records/host_record.c', 'records/host_states.c', 'records/inheritance.c',
   'records/instance_record.c', 'records/instance_records.c', 'records/kvm_hosts.c',
+  'records/stored_wish.c',
   'records/lease_watch.c', 'records/moves.c', 'records/notification_create.c',
   'records/notification_end.c', 'records/pauses.c', 'records/placements.c', 'records/progress.c',
   'records/progress_rows.c', 'records/purge.c', 'records/record_change.c',

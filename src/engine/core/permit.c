@@ -8,6 +8,7 @@
 #include "engine/host/host_table.h"
 #include "engine/host/next_step.h"
 #include "store/records/pauses.h"
+#include "store/records/stored_wish.h"
 
 /* ---- the transaction --------------------------------------------------------------------- */
 
@@ -136,6 +137,18 @@ record_intent(const MskAct *act, MskRecordChange *change)
     }
 }
 
+/* Returns: the wish to be stored before @act, see stored_wish.h; UNKNOWN if Nova does not log it.
+ */
+static MskWish
+wish_to_store(const MskRecoveryContext *context, const MskAct *act)
+{
+    bool is_logged = act->kind == MSK_ACT_STOP || act->kind == MSK_ACT_START ||
+                     act->kind == MSK_ACT_PAUSE || act->kind == MSK_ACT_UNPAUSE ||
+                     act->kind == MSK_ACT_EVACUATE;
+
+    return is_logged && !context->host_backend->has_placements ? act->wish : MSK_WISH_UNKNOWN;
+}
+
 static bool
 decide(MskRecordChange *change, void *data)
 {
@@ -149,6 +162,8 @@ decide(MskRecordChange *change, void *data)
     }
     if (self->ruling.kind == MSK_ALLOWED) {
         record_intent(self->act, change);
+        change->requested.instance_uuid = self->act->instance_uuid;
+        change->requested.wish = wish_to_store(self->context, self->act);
     }
     return self->ruling.kind == MSK_ALLOWED;
 }
@@ -164,8 +179,9 @@ scope_of(const MskRecoveryContext *context, const MskAct *act, const char *host_
         .place = act->purpose != MSK_FOR_CLEANUP || has_placement ? act->place : NULL,
         .placement_of = has_placement ? act->instance_uuid : NULL,
         .with_pauses = act->purpose <= MSK_FOR_LOST_EVACUATION,
-        .is_read_only =
-            act->restart == NULL && act->move == NULL && act->purpose != MSK_FOR_FENCING,
+        .is_read_only = act->restart == NULL && act->move == NULL &&
+                        act->purpose != MSK_FOR_FENCING &&
+                        wish_to_store(context, act) == MSK_WISH_UNKNOWN,
     };
 }
 
@@ -247,9 +263,15 @@ msk_act(MskRecovery *recovery, const MskAct *act, MskComputeCall *ret_call, GErr
     if (result != MSK_ACT_SENT) {
         return result;
     }
-    return send(recovery->context->compute, act, recovery->host->name, ret_call, error)
-               ? MSK_ACT_SENT
-               : MSK_ACT_FAILED;
+    bool is_sent = send(recovery->context->compute, act, recovery->host->name, ret_call, error);
+    bool is_answered = is_sent ? *ret_call->answer_id.text != '\0' : !ret_call->effect_unknown;
+
+    /* A recovery that was stopped leaves the request unanswered. */
+    if (is_answered && wish_to_store(recovery->context, act) != MSK_WISH_UNKNOWN) {
+        (void) MSK_RECOVERY_STORE(recovery, msk_store_wish_answered, &recovery->ref,
+                                  act->instance_uuid, is_sent ? ret_call->answer_id.text : NULL);
+    }
+    return is_sent ? MSK_ACT_SENT : MSK_ACT_FAILED;
 }
 
 bool

@@ -45,6 +45,7 @@ typedef struct {
     /* The intent, for an engine that takes over. */
     const MskInstanceState *restart; /* (nullable) */
     const MskMoveRow *move;          /* (nullable) */
+    MskWish wish; /* only for msk_act(): the owner's, which this request would hide; or UNKNOWN */
 
     int64_t run;      /* of a start: the number of the last run that was known */
     int64_t until_us; /* when the facts on which it rests expire, on msk_now_us(); 0: never */

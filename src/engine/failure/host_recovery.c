@@ -174,8 +174,8 @@ store_fates(const MskEvacuation *self)
         const MskMoveRow *row = move->row;
         const MskRecordScope scope = {.host_uuid = recovery->host->uuid,
                                       .instance_uuid = row->instance_uuid};
-        bool should_run = row->wanted != MSK_WANTED_UNKNOWN
-                              ? row->wanted == MSK_WANTED_RUNNING
+        bool should_run = row->wish != MSK_WISH_UNKNOWN
+                              ? row->wish == MSK_WISH_RUNNING
                               : move->instance != NULL && move->instance->should_run;
         /* An earlier attempt has left it on a host that is back, and its owner has it again. */
         bool is_at_home = self->off_us == 0 && row->start_us <= 0 && move->instance != NULL &&

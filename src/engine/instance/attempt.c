@@ -226,6 +226,7 @@ msk_attempt_act(MskAttempt *self, MskActKind kind, bool has_intent, MskComputeCa
 
     act.restart = has_intent ? &self->state : NULL;
     act.run = self->record != NULL ? self->record->run.number : 0;
+    act.wish = MSK_WISH_RUNNING;
     act.until_us = self->valid_until_us;
     self->valid_until_us = 0;
     self->polled_since_us = msk_now_us();
@@ -272,6 +273,7 @@ observe(MskAttempt *self)
     self->facts.age_us = ABS(g_get_real_time() - self->facts.record->failed_at.wall_us);
     MskInstanceQuery query = {
         .server = self->server,
+        .record = self->facts.record,
         .believed_before_us = msk_restart_believed_before(&self->facts),
         .stopped_by_recovery = self->state.own_stop != MSK_OWN_STOP_NONE,
         .started_by_recovery = self->recovery->n_starts > 0,

@@ -34,6 +34,7 @@ typedef enum {
 
 typedef struct {
     const MskServer *server; /* (nullable) its record, just read; NULL when it has none */
+    const MskInstanceRecord *record;
     /* The answer is AS_NOTIFIED, without a query of the hypervisor, if the instance is on the host
      * that sent the notification and was last started before this time. 0: it never is. */
     int64_t believed_before_us;

@@ -93,7 +93,8 @@ msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backen
         return backend->resume_step(recovery, self.server, &self.observation) == MSK_RESUME_UNPAUSE;
     }
     /* Nova's power state may be that of the process that has failed, and not of a later one. */
-    const MskInstanceQuery query = {.server = self.server, .stopped_by_recovery = is_own_pause};
+    const MskInstanceQuery query = {
+        .server = self.server, .record = recovery->instance, .stopped_by_recovery = is_own_pause};
     MskObserved observed = backend->observe(recovery, &query, &self.observation);
     bool has_ended = recovery->instance->run.state == MSK_RUN_CRASHED ||
                      recovery->instance->run.state == MSK_RUN_STOPPED;

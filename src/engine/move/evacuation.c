@@ -288,11 +288,11 @@ msk_evacuation_wait_for_services(MskEvacuation *self)
 
 /* `instance stop` leaves such a record too, but that instance is moved as a stopped one. */
 bool
-msk_evacuation_is_given_up(const MskEvacuation *self, const char *uuid, MskWanted wanted)
+msk_evacuation_is_given_up(const MskEvacuation *self, const char *uuid, const MskMoveRow *row)
 {
     g_autoptr(MskInstanceRecord) record = NULL;
 
-    return wanted != MSK_WANTED_STOPPED &&
+    return !msk_move_was_stopped(row) &&
            msk_recovery_read_instance(self->recovery, NULL, uuid, &record) &&
            msk_is_given_up_since(record, self->missing_since) &&
            !(self->recovery->context->host_backend->has_placements &&

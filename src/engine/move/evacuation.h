@@ -112,7 +112,7 @@ MskOutcome msk_evacuation_wait_until_safe(MskEvacuation *self, int64_t *deadline
 bool msk_evacuation_wait_for_services(MskEvacuation *self);
 
 /** msk_evacuation_is_given_up: whether an operator wants the instance to stay on the host. */
-bool msk_evacuation_is_given_up(const MskEvacuation *self, const char *uuid, MskWanted wanted);
+bool msk_evacuation_is_given_up(const MskEvacuation *self, const char *uuid, const MskMoveRow *row);
 
 /** msk_evacuation_find_closed: a target can fail or be drained after the plan was made.
  *  Returns: (static) (nullable) why it takes no instances now. */

@@ -8,6 +8,7 @@
 #include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
 #include "store/records/storage_reports.h"
+#include "store/tables/host_rows.h"
 
 #define MAX_THREADS (2 * MSK_PACE_CEILING)
 
@@ -100,8 +101,8 @@ tell_end(MskEvacuation *self, const MskMoveRow *row)
                                 ? g_strdup_printf("%" G_GINT64_FORMAT, row->end_us - row->start_us)
                                 : NULL;
     /* Plain KVM hosts need no wanted state; their move says why it has started nothing. */
-    bool runs = row->wanted != MSK_WANTED_UNKNOWN ? row->wanted == MSK_WANTED_RUNNING
-                                                  : row->message == NULL;
+    bool runs =
+        row->wish != MSK_WISH_UNKNOWN ? row->wish == MSK_WISH_RUNNING : row->message == NULL;
 
     msk_recovery_event(self->recovery, kind,
                        MSK_DETAILS("instance", row->instance_uuid, "target", row->dest_host,
@@ -112,14 +113,14 @@ tell_end(MskEvacuation *self, const MskMoveRow *row)
 /* Instances have no record while their host's record stands for them, so their outages are noted
  * here. @left_because: (nullable) why the instance is not moved. */
 static void
-tell_outage(const MskEvacuation *self, const MskInstance *instance, MskWanted wanted,
+tell_outage(const MskEvacuation *self, const MskInstance *instance, MskWish wish,
             const char *left_because)
 {
     g_autofree char *failed_us =
         g_strdup_printf("%" G_GINT64_FORMAT, self->recovery->failed_at.wall_us);
 
     if (self->is_alive ||
-        (wanted != MSK_WANTED_UNKNOWN ? wanted != MSK_WANTED_RUNNING : !instance->should_run)) {
+        (wish != MSK_WISH_UNKNOWN ? wish != MSK_WISH_RUNNING : !instance->should_run)) {
         return;
     }
     msk_recovery_event(self->recovery, MSK_EVENT_INSTANCE_DOWN,
@@ -172,27 +173,26 @@ is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance)
 }
 
 /* A reset or a failed evacuation leaves an instance in error, so only that move, and the record
- * that it has left, know how it was before.
- * @ret_locked: (inout) set if a move of an earlier notification has left it locked. */
-static MskWanted
-recall_wanted(Plan *self, const MskInstance *instance, bool *ret_locked)
+ * that it has left, know how it was before. Returns: a row with its wish, off_cause and locked. */
+static MskMoveRow
+recall(Plan *self, const MskInstance *instance)
 {
     const MskMoveRow *last = g_hash_table_lookup(self->last, instance->uuid);
     MskRecovery *recovery = self->evacuation->recovery;
-    MskWanted wanted = MSK_WANTED_UNKNOWN;
-    bool has_move = last != NULL && last->wanted != MSK_WANTED_UNKNOWN;
+    MskMoveRow found = {0};
+    bool has_move = last != NULL && last->wish != MSK_WISH_UNKNOWN;
 
     if (has_move && (last->status == MSK_MOVE_FAILED || !msk_move_has_ended(last))) {
-        return last->wanted;
+        return (MskMoveRow){.wish = last->wish, .off_cause = last->off_cause};
     }
     if (instance->error != MSK_NOT_IN_ERROR && is_waiting_to_run(recovery, instance)) {
-        return MSK_WANTED_RUNNING;
+        return (MskMoveRow){.wish = MSK_WISH_RUNNING};
     }
     if (has_move || instance->error == MSK_NOT_IN_ERROR ||
         (self->unfinished == NULL &&
          MSK_RECOVERY_STORE(recovery, msk_store_moves_list_unfinished, self->evacuation->host,
                             &self->unfinished) != MSK_STORE_DONE)) {
-        return wanted;
+        return found;
     }
     for (unsigned i = 0; i < self->unfinished->len; i++) {
         const MskMoveRow *row = g_ptr_array_index(self->unfinished, i);
@@ -201,22 +201,25 @@ recall_wanted(Plan *self, const MskInstance *instance, bool *ret_locked)
                                 row->start_us >= recovery->failed_at.wall_us - MSK_SYNCED_SKEW_US;
 
         if (has_caused_error && g_str_equal(row->instance_uuid, instance->uuid)) {
-            wanted = row->wanted;
-            *ret_locked = row->locked;
+            found = *row;
         }
     }
-    return wanted;
+    return found;
 }
 
+/* @like: (nullable) the row whose wish it takes over. */
 static MskMoveRow *
-add_row(MskEvacuation *self, const char *uuid, const char *name, MskWanted wanted)
+add_row(MskEvacuation *self, const char *uuid, const char *name, const MskMoveRow *like)
 {
     MskMoveRow *row = g_new0(MskMoveRow, 1);
 
     row->uuid = g_uuid_string_random();
     row->instance_uuid = g_strdup(uuid);
     row->instance_name = g_strdup(name);
-    row->wanted = wanted;
+    if (like != NULL) {
+        row->wish = like->wish;
+        row->off_cause = like->off_cause;
+    }
     g_ptr_array_add(self->rows, row);
     return row;
 }
@@ -230,12 +233,12 @@ add_move(MskEvacuation *self, MskMoveRow *row, const MskInstance *instance)
 }
 
 static bool
-is_selected(Plan *self, const MskInstance *instance, MskWanted wanted)
+is_selected(Plan *self, const MskInstance *instance, const MskMoveRow *before)
 {
     const MskHostSettings *settings = &self->evacuation->settings;
     bool was_in_error = instance->error != MSK_NOT_IN_ERROR &&
-                        (wanted != MSK_WANTED_UNKNOWN ? wanted == MSK_WANTED_ERROR
-                                                      : instance->error == MSK_IN_ERROR);
+                        (before->wish != MSK_WISH_UNKNOWN ? before->off_cause == MSK_OFF_IN_ERROR
+                                                          : instance->error == MSK_IN_ERROR);
 
     if (settings->ignore_error_instances && was_in_error) {
         if (instance->is_marked) {
@@ -261,7 +264,7 @@ leave(MskEvacuation *self, const MskInstance *instance, MskMoveRow *last, const 
             tell_end(self, last);
         }
     } else if (last == NULL || last->status != MSK_MOVE_IGNORED) {
-        MskMoveRow *row = add_row(self, instance->uuid, instance->name, MSK_WANTED_UNKNOWN);
+        MskMoveRow *row = add_row(self, instance->uuid, instance->name, NULL);
 
         (void) msk_move_end(row, MSK_MOVE_IGNORED, message); /* it is no move of this round */
         tell_end(self, row);
@@ -271,34 +274,33 @@ leave(MskEvacuation *self, const MskInstance *instance, MskMoveRow *last, const 
 static void
 plan_instance(Plan *self, const MskInstance *instance)
 {
-    bool is_locked = false;
-    MskWanted wanted = recall_wanted(self, instance, &is_locked);
+    const MskMoveRow before = recall(self, instance);
     MskMoveRow *row = g_hash_table_lookup(self->last, instance->uuid);
     bool is_unfinished = row != NULL && !msk_move_has_ended(row);
-    bool is_unwanted = msk_evacuation_is_given_up(self->evacuation, instance->uuid, wanted);
+    bool is_unwanted = msk_evacuation_is_given_up(self->evacuation, instance->uuid, &before);
     GArray *moves = self->evacuation->moves;
 
     (void) g_hash_table_remove(self->last, instance->uuid);
     if (!is_unfinished && msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
-        tell_outage(self->evacuation, instance, wanted, "it is excluded from evacuations");
+        tell_outage(self->evacuation, instance, before.wish, "it is excluded from evacuations");
         leave(self->evacuation, instance, row, msk_reason_type(instance->obstacle)->text);
     } else if ((row == NULL || row->status != MSK_MOVE_ONGOING) && is_unwanted) {
         leave(self->evacuation, instance, row, "an operator has given it up");
-    } else if (is_selected(self, instance, wanted) || is_unfinished ||
+    } else if (is_selected(self, instance, &before) || is_unfinished ||
                (row != NULL && instance->is_leaving)) {
         if (!is_unwanted) {
-            tell_outage(self->evacuation, instance, wanted, NULL);
+            tell_outage(self->evacuation, instance, before.wish, NULL);
         }
         if (!is_unfinished) {
-            row = add_row(self->evacuation, instance->uuid, instance->name, wanted);
-            row->locked = is_locked;
+            row = add_row(self->evacuation, instance->uuid, instance->name, &before);
+            row->locked = before.locked;
         }
         add_move(self->evacuation, row, instance);
         g_array_index(moves, MskMove, moves->len - 1).is_given_up = is_unwanted;
     } else {
         const char *reason = "the options of [host_failure] do not select it for an evacuation";
 
-        tell_outage(self->evacuation, instance, wanted, reason);
+        tell_outage(self->evacuation, instance, before.wish, reason);
         if (row != NULL && row->status == MSK_MOVE_FAILED) { /* or that move would stay open */
             leave(self->evacuation, instance, row, reason);
         }
@@ -311,8 +313,7 @@ static void
 plan_departed(const Plan *self, MskMoveRow *last)
 {
     if (last->status == MSK_MOVE_FAILED) {
-        MskMoveRow *row =
-            add_row(self->evacuation, last->instance_uuid, last->instance_name, last->wanted);
+        MskMoveRow *row = add_row(self->evacuation, last->instance_uuid, last->instance_name, last);
 
         row->status = MSK_MOVE_ONGOING;
         row->start_us = last->start_us;
@@ -561,12 +562,6 @@ consult_planner(MskEvacuation *self)
 
 /* ---- the moves --------------------------------------------------------------------------- */
 
-static bool
-was_stopped(const MskMoveRow *row)
-{
-    return row->wanted == MSK_WANTED_STOPPED || row->wanted == MSK_WANTED_LEFT_OFF;
-}
-
 /* Even if its host lives, an instance that is on its way is followed, and one that was stopped is
  * taken out of the error in which a failed move has left it. */
 static bool
@@ -574,17 +569,32 @@ is_unfinished(const MskMove *move)
 {
     return move->instance != NULL &&
            (move->instance->is_leaving ||
-            (move->instance->error != MSK_NOT_IN_ERROR && was_stopped(move->row)));
+            (move->instance->error != MSK_NOT_IN_ERROR && msk_move_was_stopped(move->row)));
 }
 
 /* An instance that has crashed is off for Nova, and only its record knows better. */
 static bool
 is_to_run(const MskEvacuation *self, const MskMove *move)
 {
-    if (move->row->wanted != MSK_WANTED_UNKNOWN || move->instance == NULL) {
-        return move->row->wanted == MSK_WANTED_RUNNING;
+    if (move->row->wish != MSK_WISH_UNKNOWN || move->instance == NULL) {
+        return move->row->wish == MSK_WISH_RUNNING;
     }
     return move->instance->should_run || is_waiting_to_run(self->recovery, move->instance);
+}
+
+/* An undecided instance is left off, and shown on the host where it is now. */
+static void
+note_undecided(const MskEvacuation *self, const MskMoveRow *row)
+{
+    MskRecovery *recovery = self->recovery;
+    const char *name = row->dest_host != NULL ? row->dest_host : self->host;
+    g_autoptr(MskHost) host = NULL;
+
+    /* A host outside the segments has no records. */
+    if (MSK_RECOVERY_STORE(recovery, msk_store_host_get_by_name, name, &host) == MSK_STORE_DONE) {
+        (void) MSK_RECOVERY_STORE(recovery, msk_store_note_instance, &recovery->ref, host->uuid,
+                                  row->instance_uuid, MSK_NOTICE_UNDECIDED); /* the save notices */
+    }
 }
 
 static void
@@ -626,9 +636,12 @@ run_move(MskEvacuation *self, MskMove *move)
     }
     /* No record remembers a stopped instance that is left in error, so its move stays open. */
     move->is_settled = move->is_settled && move->outcome != MSK_STOPPED &&
-                       (move->outcome != MSK_RETRY_LATER || !was_stopped(row));
+                       (move->outcome != MSK_RETRY_LATER || !msk_move_was_stopped(row));
     if (msk_move_has_ended(row) && !move->is_held) {
         msk_plan_cache_note_move(self->recovery->context->plans, row->instance_uuid, has_failed);
+    }
+    if (row->off_cause == MSK_OFF_UNDECIDED && (has_failed || row->status == MSK_MOVE_SUCCEEDED)) {
+        note_undecided(self, row);
     }
     if (msk_move_has_ended(row) && msk_evacuation_save(self, row)) {
         tell_end(self, row);

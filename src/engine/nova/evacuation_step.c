@@ -9,6 +9,12 @@ has_task(const MskServer *server, const char *task)
     return g_strcmp0(server->task_state, task) == 0;
 }
 
+static bool
+has_task_prefix(const MskServer *server, const char *prefix)
+{
+    return server->task_state != NULL && g_str_has_prefix(server->task_state, prefix);
+}
+
 bool
 msk_server_is_being_stopped(const MskServer *server)
 {
@@ -21,7 +27,7 @@ is_being_started(const MskServer *server)
     return has_task(server, "powering-on") || has_task(server, "unpausing") ||
            has_task(server, "resuming") || has_task(server, "unrescuing") ||
            (has_task(server, "spawning") && server->vm_state == MSK_VM_SHELVED) ||
-           (server->task_state != NULL && g_str_has_prefix(server->task_state, "reboot"));
+           has_task_prefix(server, "reboot");
 }
 
 bool
@@ -34,10 +40,23 @@ msk_server_has_unchecked_start(const MskServer *server)
 }
 
 bool
-msk_server_is_being_halted(const MskServer *server)
+msk_server_is_being_booted(const MskServer *server)
 {
+    bool was_running = server->vm_state == MSK_VM_ACTIVE || server->vm_state == MSK_VM_RESIZED;
+
+    return is_being_started(server) || (was_running && (has_task_prefix(server, "rebuild") ||
+                                                        has_task_prefix(server, "resize")));
+}
+
+bool
+msk_server_is_halted(const MskServer *server)
+{
+    bool has_other_state = server->vm_state != MSK_VM_ACTIVE &&
+                           server->vm_state != MSK_VM_STOPPED &&
+                           server->vm_state != MSK_VM_RESIZED && server->vm_state != MSK_VM_ERROR;
+
     return has_task(server, "pausing") || has_task(server, "suspending") ||
-           (server->task_state != NULL && g_str_has_prefix(server->task_state, "shelving"));
+           has_task_prefix(server, "shelving") || (has_other_state && !is_being_started(server));
 }
 
 bool
@@ -54,50 +73,32 @@ msk_server_is_off(const MskServer *server)
 }
 
 bool
-msk_server_is_off_in_snapshot(const MskServer *server)
-{
-    return server->vm_state == MSK_VM_ACTIVE && server->power_state == MSK_POWER_OFF &&
-           server->task_state != NULL && g_str_has_prefix(server->task_state, "image_");
-}
-
-bool
 msk_server_is_being_rebuilt(const MskServer *server)
 {
-    return server->task_state != NULL && g_str_has_prefix(server->task_state, "rebuild");
+    return has_task_prefix(server, "rebuild");
 }
 
-/* Nova starts every evacuated server, except one that is stopped and has no task. */
-MskWanted
-msk_server_wanted(const MskServer *server, MskWanted before)
+/* During a snapshot, and until a resize is confirmed, only the power state shows that it is off. */
+bool
+msk_server_is_shown_running(const MskServer *server)
 {
-    if (msk_server_is_off(server)) {
-        return server->task_state != NULL ? MSK_WANTED_STOPPED : MSK_WANTED_LEFT_OFF;
+    bool may_be_off = server->vm_state == MSK_VM_RESIZED || has_task_prefix(server, "image_");
+
+    if (msk_server_is_off(server) || msk_server_is_halted(server)) {
+        return false;
     }
-    if (msk_server_is_being_halted(server)) {
-        return MSK_WANTED_STOPPED;
-    }
-    if (is_being_started(server)) {
-        return MSK_WANTED_RUNNING;
-    }
-    /* A reset or a failed evacuation has put it in error, and hides how it was. */
-    if (server->vm_state == MSK_VM_ERROR && before != MSK_WANTED_UNKNOWN) {
-        return before == MSK_WANTED_LEFT_OFF ? MSK_WANTED_STOPPED : before;
-    }
-    if (server->vm_state == MSK_VM_ACTIVE ||
-        (server->vm_state == MSK_VM_RESIZED && server->power_state != MSK_POWER_OFF)) {
-        return MSK_WANTED_RUNNING;
-    }
-    return server->vm_state == MSK_VM_ERROR ? MSK_WANTED_ERROR : MSK_WANTED_STOPPED;
+    return is_being_started(server) || (server->vm_state != MSK_VM_ERROR &&
+                                        !(may_be_off && server->power_state == MSK_POWER_OFF));
 }
 
 bool
-msk_server_needs_reset(const MskServer *server, MskWanted wanted)
+msk_server_needs_reset(const MskServer *server, MskWish wish)
 {
     if (server->task_state != NULL) {
         return true;
     }
     if (server->vm_state == MSK_VM_STOPPED) {
-        return wanted == MSK_WANTED_RUNNING;
+        return wish == MSK_WISH_RUNNING;
     }
     return server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_ERROR;
 }
@@ -113,11 +114,10 @@ static MskEvacuationStep
 decide_elsewhere(const MskEvacuationFacts *facts, char **ret_reason)
 {
     const MskServer *server = facts->server;
-    bool was_in_error = facts->wanted == MSK_WANTED_ERROR;
-    bool has_to_stop =
-        (facts->wanted == MSK_WANTED_STOPPED || was_in_error) && server->vm_state == MSK_VM_ACTIVE;
+    bool was_in_error = facts->off_cause == MSK_OFF_IN_ERROR;
+    bool has_to_stop = facts->wish == MSK_WISH_STOPPED && server->vm_state == MSK_VM_ACTIVE;
 
-    if (facts->wanted == MSK_WANTED_UNKNOWN) {
+    if (facts->wish == MSK_WISH_UNKNOWN) {
         *ret_reason = explain("The instance is on another host already", server->host);
         return MSK_STEP_IGNORE;
     }
@@ -194,7 +194,7 @@ static MskEvacuationStep
 decide_staying(const MskEvacuationFacts *facts, char **ret_reason)
 {
     const MskServer *server = facts->server;
-    bool was_off = facts->wanted == MSK_WANTED_STOPPED || facts->wanted == MSK_WANTED_LEFT_OFF;
+    bool was_off = facts->wish == MSK_WISH_STOPPED && facts->off_cause != MSK_OFF_IN_ERROR;
 
     if (was_off && msk_server_is_being_rebuilt(server)) {
         return MSK_STEP_RESET; /* see late_target.h */
@@ -263,7 +263,7 @@ decide_not_accepted(const MskEvacuationFacts *facts, char **ret_reason)
     if (needs_lock(facts)) {
         return MSK_STEP_LOCK;
     }
-    return msk_server_needs_reset(server, facts->wanted) ? MSK_STEP_RESET : MSK_STEP_EVACUATE;
+    return msk_server_needs_reset(server, facts->wish) ? MSK_STEP_RESET : MSK_STEP_EVACUATE;
 }
 
 MskEvacuationStep

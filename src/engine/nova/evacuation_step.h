@@ -49,7 +49,8 @@ typedef struct {
     MskSource source;
     bool has_no_target;      /* only with a living source */
     const MskServer *server; /* read after the migrations */
-    MskWanted wanted;
+    MskWish wish;            /* these two as in MskMoveRow */
+    MskOffCause off_cause;
     MskEvacuationPhase phase;
     const char *refusal;    /* (nullable) Nova's answer to the last request, if that has failed */
     bool migrations_known;  /* they were read before the server, and it was not changed since */
@@ -85,23 +86,20 @@ MskEvacuationStep msk_evacuation_next(const MskEvacuationFacts *facts, char **re
 
 /** msk_server_is_off: whether it is stopped, or being stopped. */
 bool msk_server_is_off(const MskServer *server);
-/** msk_server_is_off_in_snapshot: a snapshot has found it off, and keeps it active until it ends.
- */
-bool msk_server_is_off_in_snapshot(const MskServer *server);
 bool msk_server_is_being_stopped(const MskServer *server);
 /** msk_server_has_unchecked_start: whether its task is one for which nova-compute starts a QEMU
  *  process without checking that the server is still on its host. A reboot checks that, but its
  * task can hide a resume. */
 bool msk_server_has_unchecked_start(const MskServer *server);
-/** msk_server_is_being_halted: whether it is being paused, suspended or shelved. */
-bool msk_server_is_being_halted(const MskServer *server);
+/** msk_server_is_being_booted: whether its task is to end with a new QEMU process. */
+bool msk_server_is_being_booted(const MskServer *server);
+/** msk_server_is_halted: whether it is paused, suspended, rescued or shelved, or about to be. */
+bool msk_server_is_halted(const MskServer *server);
 bool msk_server_is_being_deleted(const MskServer *server);
 /** msk_server_is_being_rebuilt: an evacuation looks like this, and so does its owner's rebuild. */
 bool msk_server_is_being_rebuilt(const MskServer *server);
-
-/** msk_server_wanted: how a server is to be on its new host, by its record alone.
- *  @before: what was found earlier. */
-MskWanted msk_server_wanted(const MskServer *server, MskWanted before);
+/** msk_server_is_shown_running: whether it runs or is being started, by Nova's record alone. */
+bool msk_server_is_shown_running(const MskServer *server);
 
 /** msk_server_needs_reset: whether Nova would refuse to evacuate it, or leave it off. */
-bool msk_server_needs_reset(const MskServer *server, MskWanted wanted);
+bool msk_server_needs_reset(const MskServer *server, MskWish wish);

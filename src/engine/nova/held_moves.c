@@ -4,8 +4,7 @@
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/core/permit.h"
-#include "engine/nova/instance_actions.h"
-#include "store/records/moves.h"
+#include "engine/nova/nova_facts.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
@@ -16,27 +15,6 @@ is_idle(const MskMoveRow *row)
 {
     return row->status == MSK_MOVE_PENDING ||
            (row->status == MSK_MOVE_FAILED && row->start_us <= 0);
-}
-
-/* Its owner may have started it since, and another recovery may have evacuated it again. */
-bool
-msk_was_started_by_move(const MskMoveRow *row, const GPtrArray *actions)
-{
-    return msk_is_as_evacuated_by_us(actions) &&
-           !msk_was_started_since_move(actions, row->start_us);
-}
-
-const MskMoveRow *
-msk_find_held_stop(const GPtrArray *rows)
-{
-    for (unsigned i = rows->len; i > 0; i--) {
-        const MskMoveRow *row = g_ptr_array_index(rows, i - 1);
-
-        if (!is_idle(row)) {
-            return msk_move_has_to_stop(row) ? row : NULL;
-        }
-    }
-    return NULL;
 }
 
 static bool
@@ -52,9 +30,15 @@ stop_if_started(const MskJob *job, const char *source, const MskMoveRow *row, GE
         return server != NULL;
     }
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(compute, NULL, uuid, error);
+    MskNovaSources from = {.server = server, .actions = actions, .move = row};
 
-    if (actions == NULL || !msk_was_started_by_move(row, actions)) {
-        return actions != NULL;
+    if (actions == NULL ||
+        msk_store_wish(job->context->store, uuid, &from.stored, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    /* Its owner may have started it since, and another recovery may have evacuated it again. */
+    if (msk_nova_own_request(&from) == NULL || from.stored.wish == MSK_WISH_RUNNING) {
+        return true;
     }
     const MskAct stop = {.kind = MSK_ACT_STOP, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};
 

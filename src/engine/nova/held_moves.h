@@ -14,14 +14,5 @@
 
 #include "engine/core/jobs.h"
 #include "store/records/host_record.h"
-#include "store/records/moves.h"
-
-/** msk_find_held_stop: @rows: (element-type MskMoveRow) of one instance, the oldest first.
- *  Returns: (nullable) its last move, if that has yet to stop it. Pure. */
-const MskMoveRow *msk_find_held_stop(const GPtrArray *rows);
-
-/** msk_was_started_by_move: whether only @row is why the instance with these @actions runs. Pure.
- */
-bool msk_was_started_by_move(const MskMoveRow *row, const GPtrArray *actions);
 
 void msk_nova_complete_held_moves(const MskJob *job, const MskHostRecord *source);

@@ -7,6 +7,7 @@
 #include "engine/core/permit.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/instance_actions.h"
+#include "engine/nova/nova_facts.h"
 #include "engine/nova/nova_state.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/instance_records.h"
@@ -36,36 +37,43 @@ put_off(const MskServer *server, GError **error)
 }
 
 /* The state that Nova would show without the late target, for a server that does not run. With that
- * task Nova has noticed nothing more, so the monitor's notifications tell the rest. A crash is left
- * to its recovery. @records: (element-type MskInstanceRecord)
- * Returns: OTHER if it is not to be changed now. */
+ * task Nova has noticed nothing more, so the monitor's notifications tell the rest.
+ * @records: (element-type MskInstanceRecord) Returns: OTHER if it is not to be changed now. */
 static MskVmState
-find_former_state(const MskServer *server, const GPtrArray *actions, const GPtrArray *records)
+find_former_state(MskNovaSources *from, const GPtrArray *records)
 {
-    bool is_off = server->power_state == MSK_POWER_OFF;
-    /* Otherwise a further stop would pass for the owner's. */
-    bool is_stop_logged = msk_has_died_since_last_operation(actions) ||
-                          msk_owner_wish(actions, (MskWishContext){0}) == MSK_WISH_STOPPED;
-    bool is_stopped = is_off;
-    bool is_down = false;
+    MskPowerState power = from->server->power_state;
+    bool is_stopped = power == MSK_POWER_OFF;
 
     for (unsigned i = 0; i < records->len; i++) {
-        const MskInstanceRecord *record = g_ptr_array_index(records, i);
-        bool is_to_restart = record->state != MSK_AT_REST && record->need != MSK_NEED_RESUME;
+        from->record = g_ptr_array_index(records, i);
+        MskBackendFacts facts = msk_nova_facts(from);
 
-        if (is_to_restart && (record->state == MSK_DOWN_RECOVERING ||
-                              (is_off && (record->state != MSK_DOWN_WAITING || !is_stop_logged)))) {
-            return MSK_VM_OTHER; /* its restart resets it */
+        facts.shown = power == MSK_POWER_OFF ? MSK_RUN_UNKNOWN : MSK_RUN_RUNNING;
+        bool should_run = msk_should_run(from->record, &facts).verdict == MSK_SHOULD_RUN;
+
+        if (should_run && from->record->state != MSK_AT_REST) {
+            /* A restart resets it by itself, and a resume needs it to be active. */
+            return from->record->need == MSK_NEED_RESUME ? MSK_VM_ACTIVE : MSK_VM_OTHER;
         }
-        is_down = is_down || record->state != MSK_AT_REST;
-        is_stopped = is_stopped || (!is_to_restart &&
-                                    msk_is_after_last_process(actions, record->stopped_at.wall_us));
+        is_stopped = is_stopped || (!should_run && power == MSK_POWER_RUNNING);
     }
     if (is_stopped) {
         return MSK_VM_STOPPED;
     }
     /* Otherwise its owner has paused or suspended it, which no reset can restore. */
-    return is_down || server->power_state == MSK_POWER_RUNNING ? MSK_VM_ACTIVE : MSK_VM_OTHER;
+    return power == MSK_POWER_RUNNING ? MSK_VM_ACTIVE : MSK_VM_OTHER;
+}
+
+/* The task may belong to an operator's evacuation or an owner's rebuild that still runs. */
+static bool
+may_be_task_of_user(const GPtrArray *actions, const MskMigration *failed)
+{
+    const MskServerAction *last =
+        msk_last_action(actions, MSK_ACTION_REBUILDS | MSK_ACTION_EVACUATES);
+
+    return last == NULL || (!(last->ours && msk_action_does(last, MSK_ACTION_EVACUATES)) &&
+                            msk_action_time_us(last) >= failed->updated_us);
 }
 
 /* A repeated evacuation of a server in error shows the same task, and its source cannot see the
@@ -114,23 +122,24 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
     }
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(compute, NULL, uuid, error);
 
-    /* The task may belong to an operator's evacuation or an owner's rebuild that still runs. */
-    if (actions == NULL || (!msk_is_last_evacuation_ours(actions) &&
-                            !msk_was_rebuilt_before(actions, failed->updated_us))) {
+    if (actions == NULL || may_be_task_of_user(actions, failed)) {
         return actions != NULL;
     }
     g_autoptr(GPtrArray) records = NULL;
+    MskNovaSources from = {.server = server, .actions = actions};
     bool is_leaving = false;
 
-    if (!runs && (!read_open_evacuation(compute, server, actions, &is_leaving, error) ||
-                  msk_store_records_of_instance(job->context->store, uuid, &records, error) !=
-                      MSK_STORE_DONE)) {
+    if (!runs &&
+        (!read_open_evacuation(compute, server, actions, &is_leaving, error) ||
+         msk_store_wish(job->context->store, uuid, &from.stored, error) != MSK_STORE_DONE ||
+         msk_store_records_of_instance(job->context->store, uuid, &records, error) !=
+             MSK_STORE_DONE)) {
         return false;
     }
     if (is_leaving) {
         return true; /* the recovery of its host follows that evacuation */
     }
-    MskVmState state = runs ? MSK_VM_ACTIVE : find_former_state(server, actions, records);
+    MskVmState state = runs ? MSK_VM_ACTIVE : find_former_state(&from, records);
     const MskAct reset = {.kind = state == MSK_VM_ACTIVE ? MSK_ACT_RESET_TO_ACTIVE
                                                          : MSK_ACT_RESET_TO_ERROR,
                           .purpose = MSK_FOR_CLEANUP,

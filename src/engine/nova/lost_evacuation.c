@@ -257,13 +257,18 @@ read_death(MskRecovery *recovery, const MskMigration *migration)
         migration->dest_host != NULL ? read_status(recovery, migration->dest_host) : NULL;
     g_autoptr(MskInstanceRecord) there = NULL;
 
-    return target != NULL &&
-                   msk_recovery_read_instance(recovery, migration->dest_host,
-                                              migration->instance_uuid, &there) &&
-                   there != NULL &&
-                   is_after(recovery, target, there->died_at,
-                            migration->created_us - MSK_SYNCED_SKEW_US)
-               ? there->died_at
+    if (target == NULL ||
+        !msk_recovery_read_instance(recovery, migration->dest_host, migration->instance_uuid,
+                                    &there) ||
+        there == NULL || there->reported_at.us == 0 ||
+        (there->run.state != MSK_RUN_CRASHED && there->run.state != MSK_RUN_HOST_DOWN) ||
+        there->run.number != there->failed_run) {
+        return (MskWallTime){0};
+    }
+    MskWallTime reported_at = msk_to_wall(there->reported_at, there->ahead_us);
+
+    return is_after(recovery, target, reported_at, migration->created_us - MSK_SYNCED_SKEW_US)
+               ? reported_at
                : (MskWallTime){0};
 }
 

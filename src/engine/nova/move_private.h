@@ -6,7 +6,7 @@
  *
  *   nova_move.c      the loop: read the server, ask evacuation_step.h, take the step
  *   move_reading.c   what Nova says about the server and its migrations
- *   move_wanted.c    whether the server is to run on its new host
+ *   move_wish.c      whether the server is to run on its new host
  *   move_request.c   one request to Nova, and what follows from its answer
  */
 
@@ -30,7 +30,6 @@ typedef struct {
     MskEvacuationFacts facts;
     MskOutcome outcome; /* once the move has ended */
     bool is_given_up;
-    bool is_restarted_after_crash; /* by its metadata and the options */
     bool may_be_arriving;   /* Nova has changed it so lately that it was perhaps migrated here */
     bool has_place;         /* it counts against the limit of pace.h */
     bool has_ended;         /* Nova has told that the evacuation has, since the last wait */
@@ -45,7 +44,7 @@ typedef struct {
     MskMigrationsAge migrations;
     int64_t fresh_us;      /* requests may rest on the record until then */
     int64_t changed_us;    /* a record that was read before this is out of date */
-    int64_t remembered_us; /* the read_us of the record from which row->wanted is */
+    int64_t remembered_us; /* the read_us of the record from which row->wish was found */
     int64_t locked_us;     /* 0: not by this move */
     int64_t advanced_us;   /* when its rebuild was last seen to reach a further task */
     int64_t deadline_us;
@@ -53,7 +52,8 @@ typedef struct {
 
 MskOutcome msk_nova_move_read_server(MskNovaMove *self);
 MskOutcome msk_nova_move_read_migrations(MskNovaMove *self);
-MskWanted msk_nova_move_find_wanted(MskNovaMove *self);
+/** msk_nova_move_find_wish: sets it in the row, unless Nova or the database do not answer. */
+void msk_nova_move_find_wish(MskNovaMove *self);
 MskOutcome msk_nova_move_request(MskNovaMove *self, MskEvacuationStep step);
 
 static inline MskOutcome

@@ -61,9 +61,8 @@ msk_nova_move_read_server(MskNovaMove *self)
         }
         if (server != NULL) {
             take_server(self, server, asked_us);
-            self->is_given_up =
-                self->is_given_up ||
-                msk_evacuation_is_given_up(self->evacuation, ref.uuid, self->row->wanted);
+            self->is_given_up = self->is_given_up ||
+                                msk_evacuation_is_given_up(self->evacuation, ref.uuid, self->row);
             return MSK_DONE;
         }
         (void) msk_recovery_back_off(self->recovery, &n_tries, &call, error); /* the loop asks */

@@ -21,13 +21,13 @@ begin(MskNovaMove *self)
 
     if (self->remembered_us != self->record.read_us) {
         self->remembered_us = self->record.read_us;
-        row->wanted = msk_nova_move_find_wanted(self);
+        msk_nova_move_find_wish(self);
     }
     row->status = MSK_MOVE_ONGOING;
     row->locked = row->locked || !server->locked;
     row->start_us = row->start_us > 0 ? row->start_us : g_get_real_time();
-    bool is_saved = before.status == row->status && before.wanted == row->wanted &&
-                    before.locked == row->locked;
+    bool is_saved = before.status == row->status && before.wish == row->wish &&
+                    before.off_cause == row->off_cause && before.locked == row->locked;
 
     return is_saved || msk_evacuation_save(self->evacuation, row)
                ? msk_evacuation_wait_until_safe(self->evacuation, &self->deadline_us)
@@ -41,6 +41,9 @@ send(const MskNovaMove *self, MskEvacuationStep step, MskComputeCall *call, GErr
                   .purpose = self->facts.source == MSK_SOURCE_OFF ? MSK_FOR_EVACUATION
                                                                   : MSK_FOR_LOST_EVACUATION,
                   .instance_uuid = self->row->instance_uuid,
+                  /* Nobody has asked for the stop of an instance that is undecided. */
+                  .wish = self->row->off_cause == MSK_OFF_UNDECIDED ? MSK_WISH_RUNNING
+                                                                    : self->row->wish,
                   .until_us = self->fresh_us};
 
     if (step == MSK_STEP_LOCK) {
@@ -206,11 +209,11 @@ msk_nova_move_request(MskNovaMove *self, MskEvacuationStep step)
      * the reset, but started there. */
     bool would_stay_off = self->facts.open == MSK_OPEN_LOST &&
                           self->record.server->vm_state == MSK_VM_STOPPED &&
-                          self->row->wanted == MSK_WANTED_RUNNING;
+                          self->row->wish == MSK_WISH_RUNNING;
 
     if (step == MSK_STEP_EVACUATE &&
         (self->facts.source == MSK_SOURCE_OFF
-             ? msk_server_needs_reset(self->record.server, self->row->wanted)
+             ? msk_server_needs_reset(self->record.server, self->row->wish)
              : would_stay_off)) {
         step = MSK_STEP_RESET; /* it has just turned out that it is to run */
     }

@@ -6,9 +6,9 @@
 #include "compute/nova_client.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/recovery.h"
-#include "engine/nova/held_moves.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
+#include "engine/nova/nova_facts.h"
 #include "engine/nova/refusals.h"
 #include "engine/settings/time_limits.h"
 
@@ -150,46 +150,19 @@ is_paused_by_owner(const MskServer *server)
            server->vm_state == MSK_VM_RESCUED || server->vm_state == MSK_VM_SHELVED;
 }
 
-/* The earliest time, by any clock, at which the failure can have happened. */
+/* When the notification of the failure arrived. Unlike its own time, that does not depend on the
+ * monitor's clock. */
 static int64_t
-earliest_failure_us(const MskRecovery *recovery)
+reported_us(const MskInstanceRecord *record)
 {
-    return recovery->failed_at.wall_us - MSK_CLOCK_SKEW_US;
+    return msk_to_wall(record->reported_at, record->ahead_us).wall_us;
 }
 
-/* @is_to_be_stopped: by the move that has started it, which keeps it locked until then. */
-static MskWish
-wish_of(const MskRecovery *recovery, const MskInstanceQuery *query, const GPtrArray *actions,
-        bool is_to_be_stopped)
+/* Returns: (nullable) its last start, rebuild, evacuation, migration or snapshot. */
+static const MskServerAction *
+last_operation(const GPtrArray *actions)
 {
-    const MskServer *server = query->server;
-    bool has_run_since =
-        server != NULL && !(server->locked && is_to_be_stopped) &&
-        (server->vm_state == MSK_VM_ACTIVE ||
-         (server->vm_state == MSK_VM_RESIZED && server->power_state == MSK_POWER_RUNNING));
-
-    return msk_owner_wish(actions,
-                          (MskWishContext){.stopped_by_recovery = query->stopped_by_recovery,
-                                           .has_run_since = has_run_since,
-                                           .has_run_here = recovery->instance->ran_until_boot,
-                                           .crashed_us = earliest_failure_us(recovery)});
-}
-
-/* Whether it only runs because an evacuation has started it, which has yet to stop it again. */
-static bool
-is_stopped_by_move(MskRecovery *recovery, const GPtrArray *actions)
-{
-    g_autoptr(GPtrArray) rows = NULL;
-
-    if (!msk_is_as_evacuated_by_us(actions) ||
-        MSK_RECOVERY_STORE(recovery, msk_store_moves_list_awaited, recovery->triage.instance_uuid,
-                           &rows) != MSK_STORE_DONE ||
-        rows == NULL) {
-        return false; /* a recovery that was stopped sends no request */
-    }
-    const MskMoveRow *held = msk_find_held_stop(rows);
-
-    return held != NULL && msk_was_started_by_move(held, actions);
+    return msk_last_action(actions, MSK_ACTION_NEW_PROCESS);
 }
 
 /* Whether Nova has left a record unchanged for so long that its operation may never end. A
@@ -212,52 +185,50 @@ has_old_task(MskRecovery *recovery, const MskServer *server)
  * a new process to be running, and never ends a live snapshot whose process died. The same happens
  * in a reboot, but there it holds a lock that only its own restart releases. */
 static bool
-is_stuck_without_qemu(const MskRecovery *recovery, const MskServer *server,
-                      const GPtrArray *actions)
+is_stuck_without_qemu(const MskNovaSources *from)
 {
+    const MskServer *server = from->server;
     const char *task = server->task_state;
-    const MskInstanceRecord *record = recovery->instance;
-    bool has_crashed = recovery->incident == MSK_INCIDENT_DOWN ||
-                       (record->need == MSK_NEED_RESTART_AFTER_ERRORS && record->is_superseded &&
-                        record->died_at.wall_us != 0);
+    const MskServerAction *last = last_operation(from->actions);
+    bool is_evacuation = msk_action_does(last, MSK_ACTION_EVACUATES);
     /* An operation that began after the crash may just be slow. */
-    bool began_before_crash = has_crashed && msk_last_operation_us(actions) <=
-                                                 recovery->failed_at.wall_us + MSK_CLOCK_SKEW_US;
+    bool began_before_crash =
+        from->record->run.state != MSK_RUN_RUNNING && from->record->run.state != MSK_RUN_STOPPED &&
+        from->record->need != MSK_NEED_RESTART_AFTER_HANG &&
+        (last == NULL || last->start_us <= reported_us(from->record) + MSK_CLOCK_SKEW_US);
 
-    if (server->vm_state == MSK_VM_ERROR &&
-        (msk_has_last_request_failed(actions) || msk_has_last_operation_failed(actions))) {
+    if (server->vm_state == MSK_VM_ERROR && (msk_has_last_request_failed(from->actions) ||
+                                             (last != NULL && last->failed && !is_evacuation))) {
         return true; /* two requests have collided, and the one that has set the task has failed */
     }
-    if (msk_is_last_operation_evacuation(actions)) {
+    if (is_evacuation) {
         return false; /* its process may run on the target, and Nova would ask the source */
     }
     if (server->vm_state == MSK_VM_ERROR && g_str_equal(task, "rebuilding")) {
         /* No operation has set that task, but a late target; see late_target.h. */
-        return msk_last_start_or_move_us(actions) + MSK_CLOCK_SKEW_US < server->updated_us;
+        return msk_action_time_us(last) + MSK_CLOCK_SKEW_US < server->updated_us;
     }
     if (g_str_equal(task, "rebuild_spawning") || g_str_equal(task, "image_pending_upload")) {
-        /* These two note the power state when they begin. So the arrival of the notification is
-         * exact enough, which does not depend on the monitor's clock. */
-        bool began_before_report = has_crashed && msk_last_operation_us(actions) <=
-                                                      record->died_at.wall_us + MSK_CLOCK_SKEW_US;
-
-        return (began_before_crash || began_before_report) && server->power_state != MSK_POWER_OFF;
+        /* These two note the power state when they begin, so OFF means that the crash came first.
+         */
+        return began_before_crash && server->power_state != MSK_POWER_OFF;
     }
     return g_str_equal(task, "powering-on") ||
            (g_str_equal(task, "resize_finish") && began_before_crash);
 }
 
-/* @server: has no task, or an old one. */
+/* The server has no task, or an old one. */
 static bool
-is_busy(MskRecovery *recovery, const MskServer *server, const GPtrArray *actions)
+is_busy(MskRecovery *recovery, const MskNovaSources *from)
 {
+    const MskServer *server = from->server;
     bool has_task = server->task_state != NULL;
 
     if (server->vm_state != MSK_VM_ERROR || server->host == NULL ||
-        !msk_is_last_operation_evacuation(actions)) {
-        return has_task && !is_stuck_without_qemu(recovery, server, actions);
+        !msk_action_does(last_operation(from->actions), MSK_ACTION_EVACUATES)) {
+        return has_task && !is_stuck_without_qemu(from);
     }
-    MskOpenEvacuation open = msk_evacuation_find_open(recovery, server, actions);
+    MskOpenEvacuation open = msk_evacuation_find_open(recovery, server, from->actions);
 
     /* A task without an evacuation is what a late target leaves, see late_target.h. The recovery of
      * the host repeats a lost evacuation for as long as its task is there. */
@@ -276,37 +247,19 @@ observe_stuck_task(MskRecovery *recovery, const MskServer *server, MskObservatio
     return observed == MSK_OBSERVED_UNVERIFIED || is_starting ? MSK_OBSERVED_BUSY : observed;
 }
 
-typedef enum {
-    START_BEFORE_REPORT,
-    START_AFTER_REPORT,
-    START_UNDECIDED,
-} StartOrder;
-
-/* How old the monitor's report was when this attempt began. If that may only be the error of its
- * clock, its arrival counts instead. */
-static int64_t
-report_age_at_claim_us(const MskInstanceRecord *record)
+/* When an abandoned operation fails at last, Nova clears the task of the start that replaced it.
+ * That start goes on, and a second one would destroy its QEMU process. */
+static bool
+is_own_start_open(const GPtrArray *actions)
 {
-    int64_t age_us =
-        ABS(msk_to_wall(record->since, record->ahead_us).wall_us - record->failed_at.wall_us);
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
 
-    return record->clocks_agree || age_us > MSK_CLOCK_SKEW_US
-               ? age_us
-               : msk_age_us(record->reported_at, record->since);
-}
-
-/* Compares two ages instead of two clocks, as Nova's may differ from the monitor's. A heartbeat
- * gives Nova's time only while it is new, so a start counts as later only after one has come. */
-static StartOrder
-order_start(MskRecovery *recovery, const MskServer *server, int64_t started_us)
-{
-    int64_t watched_us = g_get_monotonic_time() - recovery->claimed_mono_us;
-    int64_t report_age_us = report_age_at_claim_us(recovery->instance) + watched_us;
-
-    if (read_heartbeat(recovery, server) - started_us > report_age_us + MSK_SYNCED_SKEW_US) {
-        return START_BEFORE_REPORT;
+        if (msk_action_does(action, MSK_ACTION_STOPS | MSK_ACTION_NEW_PROCESS)) {
+            return msk_action_does(action, MSK_ACTION_STARTS) && action->ours && !action->failed;
+        }
     }
-    return watched_us < MSK_NOVA_HEARTBEAT_US ? START_UNDECIDED : START_AFTER_REPORT;
+    return false;
 }
 
 /* Of an instance without a task that its owner has not stopped. */
@@ -314,63 +267,21 @@ static MskObserved
 observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrArray *actions,
               MskObservation *details)
 {
-    const MskServer *server = query->server;
-    bool is_here = !details->is_elsewhere;
+    /* A guest that hangs goes on hanging after a live migration or a snapshot. */
+    unsigned ends_failure =
+        recovery->incident == MSK_INCIDENT_IMPAIRED ? MSK_ACTION_BOOTS : MSK_ACTION_NEW_PROCESS;
 
-    details->why =
-        is_here ? "it is running" : "it is on another host than the one that reported it";
-    /* When an abandoned operation fails at last, Nova clears the task of the start that replaced
-     * it. That start goes on, and a second one would destroy its QEMU process. */
-    if (server->vm_state == MSK_VM_STOPPED && query->started_by_recovery &&
-        msk_is_own_start_open(actions)) {
-        return MSK_OBSERVED_BUSY;
+    details->why = details->is_elsewhere ? "it is on another host than the one that reported it"
+                                         : "it is running";
+    if (query->server->vm_state == MSK_VM_STOPPED) {
+        return query->started_by_recovery && is_own_start_open(actions) ? MSK_OBSERVED_BUSY
+                                                                        : MSK_OBSERVED_OFF;
     }
-    /* It has run on its new host, so the boot of the old one is not why it is off. */
-    if (server->vm_state == MSK_VM_STOPPED && !is_here && !query->started_by_recovery &&
-        recovery->incident == MSK_INCIDENT_HOST_BOOTED &&
-        !msk_down_has_crashed(recovery->instance) && msk_has_died_since_last_operation(actions)) {
-        return MSK_OBSERVED_MOVED;
-    }
-    if (server->vm_state == MSK_VM_STOPPED) {
-        /* What has been off elsewhere since before the failure is not what has failed. */
-        bool is_affected = is_here || query->stopped_by_recovery ||
-                           (details->facts.started_at.wall_us >= earliest_failure_us(recovery) &&
-                            (details->request_failed ||
-                             msk_was_found_dead_since(actions, earliest_failure_us(recovery))));
-
-        return is_affected ? MSK_OBSERVED_OFF : MSK_OBSERVED_MOVED;
-    }
-    /* A guest that hangs goes on hanging in another QEMU process. */
-    int64_t started_us = recovery->incident == MSK_INCIDENT_IMPAIRED
-                             ? msk_last_start_us(actions)
-                             : details->facts.started_at.wall_us;
-
-    if (is_here && started_us < query->believed_before_us) {
+    if (!details->is_elsewhere &&
+        msk_action_time_us(msk_last_action(actions, ends_failure)) < query->believed_before_us) {
         return MSK_OBSERVED_AS_NOTIFIED;
     }
-    /* No hypervisor can tell that a guest was given I/O errors, and no monitor says so twice. The
-     * record would be superseded if the engine had started the instance since. */
-    if (is_here && recovery->instance->need == MSK_NEED_RESTART_AFTER_ERRORS &&
-        query->believed_before_us != 0) {
-        StartOrder order = msk_is_last_start_ours(actions)
-                               ? START_BEFORE_REPORT
-                               : order_start(recovery, server, started_us);
-
-        if (order != START_AFTER_REPORT) {
-            return order == START_UNDECIDED ? MSK_OBSERVED_BUSY : MSK_OBSERVED_AS_NOTIFIED;
-        }
-    }
-    return ask_hypervisor(recovery, server, details);
-}
-
-/* Nova calls a live migration completed even if the guest was dead all along. */
-static bool
-was_down_throughout(const MskRecovery *recovery, const GPtrArray *actions,
-                    const MskMigration *completed)
-{
-    return recovery->incident == MSK_INCIDENT_DOWN &&
-           recovery->failed_at.wall_us < completed->created_us + MSK_SYNCED_SKEW_US &&
-           msk_last_start_until_us(actions, completed->updated_us) < earliest_failure_us(recovery);
+    return ask_hypervisor(recovery, query->server, details);
 }
 
 /* When nova-compute starts, it clears the task of a live migration, also of one that nova-conductor
@@ -401,8 +312,7 @@ check_live_migrations(MskRecovery *recovery, const MskServer *server, const GPtr
         if (one->state != MSK_MIGRATION_DONE) {
             continue;
         }
-        if (!is_on_source || msk_was_placed_since(actions, one) ||
-            was_down_throughout(recovery, actions, one)) {
+        if (!is_on_source || msk_was_placed_since(actions, one)) {
             return true;
         }
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -423,7 +333,7 @@ observe_live_migrations(MskRecovery *recovery, const MskServer *server, const GP
     g_autoptr(GError) error = NULL;
 
     if ((observed != MSK_OBSERVED_AS_NOTIFIED && observed != MSK_OBSERVED_OFF) ||
-        !msk_has_live_migration(actions) ||
+        msk_last_action(actions, MSK_ACTION_MIGRATES) == NULL ||
         check_live_migrations(recovery, server, actions, details, &error)) {
         return observed;
     }
@@ -446,95 +356,118 @@ is_unprotected(MskRecovery *recovery, const MskServer *server)
            record == NULL;
 }
 
-static MskObserved
-observe(MskRecovery *recovery, const MskInstanceQuery *asked, MskObservation *details)
+/* Returns: (static) (nullable) why the instance is not this recovery's to restart. */
+static const char *
+find_other_charge(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrArray *actions)
 {
-    MskInstanceQuery query = *asked;
-    const MskServer *server = query.server;
+    const MskServer *server = query->server;
+    const MskServerAction *last = last_operation(actions);
+    MskReason no_stop = msk_refusal_foresee(server, MSK_REFUSES_STOP);
+
+    if (no_stop != MSK_REASON_NONE) {
+        return msk_reason_type(no_stop)->text;
+    }
+    if (is_on_notifying_host(recovery, server) || query->stopped_by_recovery) {
+        return NULL;
+    }
+    if (server->vm_state == MSK_VM_ERROR && msk_action_does(last, MSK_ACTION_EVACUATES) &&
+        last->ours) {
+        return "its evacuation has failed, and the recovery of its host goes on";
+    }
+    bool was_there_before =
+        msk_action_time_us(last) < reported_us(recovery->instance) - MSK_CLOCK_SKEW_US;
+
+    return !query->started_by_recovery && was_there_before && is_unprotected(recovery, server)
+               ? "it was on a host in no segment before that failure"
+               : NULL;
+}
+
+static MskBackendFacts
+facts_of(const MskRecoveryContext *context, const MskNovaSources *from)
+{
+    MskBackendFacts facts = msk_nova_facts(from);
+
+    /* With this option, the owner's stop counts as little as the one in a reboot. */
+    if (facts.wish == MSK_WISH_STOPPED && context->settings->restart_stopped_instances) {
+        facts.wish = MSK_WISH_RUNNING;
+        facts.is_interrupted = true;
+    }
+    return facts;
+}
+
+static MskObserved
+observe_by_actions(MskRecovery *recovery, const MskInstanceQuery *query, const MskNovaSources *from,
+                   MskObservation *details)
+{
+    const MskServer *server = from->server;
+    MskReason no_start = msk_refusal_foresee(server, MSK_REFUSES_START);
+
+    if (server->vm_state == MSK_VM_PAUSED &&
+        !msk_action_does(msk_nova_own_request(from), MSK_ACTION_STOPS)) {
+        return MSK_OBSERVED_PAUSED_BY_OWNER;
+    }
+    details->facts = facts_of(recovery->context, from);
+    if (details->facts.wish == MSK_WISH_DELETED || server->vm_state == MSK_VM_DELETED) {
+        return MSK_OBSERVED_DELETED;
+    }
+    if (is_busy(recovery, from)) {
+        return MSK_OBSERVED_BUSY;
+    }
+    if (details->facts.wish == MSK_WISH_STOPPED) {
+        return MSK_OBSERVED_OFF;
+    }
+    details->is_elsewhere = !is_on_notifying_host(recovery, server);
+    details->why = find_other_charge(recovery, query, from->actions);
+    if (details->why != NULL) {
+        return MSK_OBSERVED_MOVED;
+    }
+    details->start_obstacle = no_start != MSK_REASON_NONE ? msk_reason_type(no_start)->text : NULL;
+    details->request_failed = msk_has_last_request_failed(from->actions);
+    MskObserved observed = server->task_state != NULL
+                               ? observe_stuck_task(recovery, server, details)
+                               : observe_power(recovery, query, from->actions, details);
+
+    return observe_live_migrations(recovery, server, from->actions, observed, details);
+}
+
+/* Returns: false when the recovery was stopped, or with the error of @details. */
+static bool
+read_sources(MskRecovery *recovery, MskNovaSources *from, GPtrArray **ret_actions,
+             MskObservation *details)
+{
+    from->actions = *ret_actions = list_actions(recovery, details);
+    return from->actions != NULL &&
+           MSK_RECOVERY_STORE(recovery, msk_store_wish, recovery->triage.instance_uuid,
+                              &from->stored) == MSK_STORE_DONE;
+}
+
+static MskObserved
+observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *details)
+{
+    const MskServer *server = query->server;
+    MskNovaSources from = {.server = server, .record = query->record};
+    g_autoptr(GPtrArray) actions = NULL;
 
     if (server != NULL && (server->task_state != NULL ? !has_old_task(recovery, server)
                                                       : server->vm_state == MSK_VM_BUILDING)) {
         return MSK_OBSERVED_BUSY;
     }
-    bool may_be_own_pause =
-        server != NULL && server->vm_state == MSK_VM_PAUSED && query.stopped_by_recovery;
-
-    if (server != NULL && is_paused_by_owner(server) && !may_be_own_pause) {
+    if (server != NULL && is_paused_by_owner(server) &&
+        !(server->vm_state == MSK_VM_PAUSED && query->stopped_by_recovery)) {
         return MSK_OBSERVED_PAUSED_BY_OWNER;
     }
-    g_autoptr(GPtrArray) actions = list_actions(recovery, details);
-
-    if (actions == NULL) {
-        return details->error->code == MSK_ERROR_DENIED ? MSK_OBSERVED_FORBIDDEN
-                                                        : MSK_OBSERVED_UNKNOWN;
-    }
-    if (may_be_own_pause && !msk_is_last_stop_ours(actions, false)) {
-        return MSK_OBSERVED_PAUSED_BY_OWNER;
-    }
-    /* The recovery of its host keeps it off if its restart was cancelled when that began. */
-    bool is_kept_off = recovery->instance->stopped_at.wall_us == 0 &&
-                       msk_was_evacuated_while_crashed(actions, recovery->failed_at.wall_us);
-
-    query.stopped_by_recovery = query.stopped_by_recovery || is_kept_off;
-    bool is_to_be_stopped = server != NULL && is_stopped_by_move(recovery, actions);
-    MskWish wish = wish_of(recovery, &query, actions, is_to_be_stopped);
-
-    if (wish == MSK_WISH_DELETED || (server != NULL && server->vm_state == MSK_VM_DELETED)) {
-        return MSK_OBSERVED_DELETED;
+    if (!read_sources(recovery, &from, &actions, details)) {
+        return g_error_matches(details->error, MSK_ERROR, MSK_ERROR_DENIED) ? MSK_OBSERVED_FORBIDDEN
+                                                                            : MSK_OBSERVED_UNKNOWN;
     }
     if (server == NULL) {
-        return MSK_OBSERVED_MISSING;
-    }
-    if (is_busy(recovery, server, actions) ||
-        (is_kept_off && is_to_be_stopped && server->vm_state == MSK_VM_ACTIVE)) {
-        return MSK_OBSERVED_BUSY;
-    }
-    if (!recovery->context->settings->restart_stopped_instances &&
-        (wish == MSK_WISH_STOPPED || (is_to_be_stopped && !is_kept_off))) {
-        details->facts = (MskBackendFacts){.wish = MSK_WISH_STOPPED};
-        return MSK_OBSERVED_OFF;
-    }
-    MskReason no_stop = msk_refusal_foresee(server, MSK_REFUSES_STOP);
-    MskReason no_start = msk_refusal_foresee(server, MSK_REFUSES_START);
+        const MskServerAction *last =
+            msk_last_action(actions, MSK_ACTION_DELETES | MSK_ACTION_STARTS);
 
-    if (no_stop != MSK_REASON_NONE) {
-        details->why = msk_reason_type(no_stop)->text;
-        return MSK_OBSERVED_MOVED;
+        return msk_action_does(last, MSK_ACTION_DELETES) ? MSK_OBSERVED_DELETED
+                                                         : MSK_OBSERVED_MISSING;
     }
-    details->start_obstacle = no_start != MSK_REASON_NONE ? msk_reason_type(no_start)->text : NULL;
-    details->is_elsewhere = !is_on_notifying_host(recovery, server);
-    /* Only the recovery of the source knows whether the instance is to run. */
-    if (details->is_elsewhere && server->vm_state == MSK_VM_ERROR && !query.stopped_by_recovery &&
-        msk_is_last_operation_evacuation(actions) && msk_is_last_evacuation_ours(actions)) {
-        details->why = "its evacuation has failed, and the recovery of its host goes on";
-        return MSK_OBSERVED_MOVED;
-    }
-    details->facts.started_at.wall_us = msk_last_start_or_move_us(actions);
-    details->request_failed = msk_has_last_request_failed(actions);
-    if (details->is_elsewhere && !query.stopped_by_recovery && !query.started_by_recovery &&
-        details->facts.started_at.wall_us < earliest_failure_us(recovery) &&
-        is_unprotected(recovery, server)) {
-        details->why = "it was on a host in no segment before that failure";
-        return MSK_OBSERVED_MOVED;
-    }
-    MskObserved observed = server->task_state != NULL
-                               ? observe_stuck_task(recovery, server, details)
-                               : observe_power(recovery, &query, actions, details);
-
-    observed = observe_live_migrations(recovery, server, actions, observed, details);
-    /* The monitor reports it as an orderly stop when Nova ends a QEMU process, too. */
-    bool was_ended_by_nova = wish == MSK_WISH_STOPPED || details->request_failed ||
-                             (query.stopped_by_recovery &&
-                              msk_is_last_stop_ours(actions, server->vm_state == MSK_VM_STOPPED));
-
-    int64_t ran_from_us = 0;
-
-    if (server->vm_state == MSK_VM_STOPPED && msk_was_handled_while_off(actions, &ran_from_us)) {
-        details->facts.started_at.wall_us = ran_from_us;
-    }
-    details->facts.wish = MSK_WISH_RUNNING;
-    details->facts.is_interrupted = was_ended_by_nova;
-    return observed;
+    return observe_by_actions(recovery, query, &from, details);
 }
 
 /* Nova does not notice when QEMU pauses an instance: its vm_state stays active. */
@@ -545,12 +478,15 @@ resume_step(MskRecovery *recovery, const MskServer *server, MskObservation *deta
         return MSK_RESUME_WAIT;
     }
     if (server->vm_state == MSK_VM_PAUSED) {
-        g_autoptr(GPtrArray) actions = list_actions(recovery, details);
+        MskNovaSources from = {.server = server, .record = recovery->instance};
+        g_autoptr(GPtrArray) actions = NULL;
 
-        if (actions == NULL) {
+        if (!read_sources(recovery, &from, &actions, details)) {
             return MSK_RESUME_WAIT;
         }
-        return msk_is_last_stop_ours(actions, false) ? MSK_RESUME_UNPAUSE : MSK_RESUME_NOT_PAUSED;
+        return msk_action_does(msk_nova_own_request(&from), MSK_ACTION_STOPS)
+                   ? MSK_RESUME_UNPAUSE
+                   : MSK_RESUME_NOT_PAUSED;
     }
     if ((server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_RESIZED) ||
         !is_on_notifying_host(recovery, server) || is_off_by_record(server)) {
@@ -585,18 +521,19 @@ hypervisor_runs(const MskRecoveryContext *context, const char *uuid)
 }
 
 static bool
-read_facts(const MskRecoveryContext *context, G_GNUC_UNUSED const MskInstanceRecord *record,
+read_facts(const MskRecoveryContext *context, const MskInstanceRecord *record,
            const MskServer *server, MskBackendFacts *ret)
 {
     g_autoptr(GPtrArray) actions =
         msk_compute_list_actions(context->compute, NULL, server->uuid, NULL);
+    MskNovaSources from = {.server = server, .actions = actions, .record = record};
 
-    if (actions != NULL) {
-        *ret = (MskBackendFacts){
-            .wish = msk_owner_wish(actions, (MskWishContext){.stopped_by_recovery = true}),
-            .is_interrupted = msk_has_last_request_failed(actions)};
+    if (actions == NULL ||
+        msk_store_wish(context->store, server->uuid, &from.stored, NULL) != MSK_STORE_DONE) {
+        return false;
     }
-    return actions != NULL;
+    *ret = facts_of(context, &from);
+    return true;
 }
 
 static bool

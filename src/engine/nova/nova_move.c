@@ -10,6 +10,7 @@
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
 #include "engine/nova/move_private.h"
+#include "engine/nova/nova_facts.h"
 #include "engine/nova/nova_state.h"
 
 #define UNLOCK_TRIES 3u
@@ -238,10 +239,20 @@ restore_state(MskNovaMove *self, MskEvacuationStep step)
         msk_recovery_failed(self->recovery, error);
         return msk_nova_move_pause(self, msk_nova_pause_after_failure(&call));
     }
+    MskNovaSources from = {.server = self->record.server, .actions = actions, .move = self->row};
+
+    if (MSK_RECOVERY_STORE(self->recovery, msk_store_wish, self->row->instance_uuid,
+                           &from.stored) != MSK_STORE_DONE) {
+        return MSK_STOPPED;
+    }
     /* Otherwise a slow Nova is never asked to stop it. */
     self->fresh_us = MAX(self->fresh_us, msk_now_us() + MSK_SLOW_DECISION_LIFETIME_US);
-    return actions == NULL || msk_is_as_evacuated_by_us(actions) ? msk_nova_move_request(self, step)
-                                                                 : succeed(self);
+    const MskServerAction *own = actions != NULL ? msk_nova_own_request(&from) : NULL;
+
+    /* The engine's last request is a start if its owner has used it and it has crashed since. */
+    return actions == NULL || msk_action_does(own, MSK_ACTION_EVACUATES | MSK_ACTION_STOPS)
+               ? msk_nova_move_request(self, step)
+               : succeed(self);
 }
 
 /* Nova asks the host on which it shows the server. A query that nova-compute does not answer
@@ -311,15 +322,14 @@ do_step(MskNovaMove *self)
         return MSK_DONE;
     case MSK_STEP_SUCCEED:
         /* From microversion 2.95 on, an evacuation by hand leaves it off. */
-        if (self->row->wanted == MSK_WANTED_RUNNING &&
+        if (self->row->wish == MSK_WISH_RUNNING &&
             self->record.server->vm_state == MSK_VM_STOPPED &&
             self->facts.phase != MSK_EVACUATION_ACCEPTED) {
-            self->row->wanted = MSK_WANTED_LEFT_OFF;
+            self->row->wish = MSK_WISH_STOPPED;
         }
         return succeed(self);
     case MSK_STEP_IGNORE:
-        if (self->row->wanted == MSK_WANTED_RUNNING &&
-            self->record.server->vm_state == MSK_VM_ERROR &&
+        if (self->row->wish == MSK_WISH_RUNNING && self->record.server->vm_state == MSK_VM_ERROR &&
             !msk_server_is_being_deleted(self->record.server)) {
             msk_recovery_event(self->recovery, MSK_EVENT_LEFT_OFF,
                                MSK_DETAILS("instance", self->row->instance_uuid, "reason", reason));
@@ -363,7 +373,8 @@ act_on_record(MskNovaMove *self)
         self->migrations = is_quiet ? MSK_MIGRATIONS_OF_PLAN : MSK_MIGRATIONS_OUTDATED;
     }
     do {
-        facts->wanted = self->row->wanted;
+        facts->wish = self->row->wish;
+        facts->off_cause = self->row->off_cause;
         facts->refusal = self->row->message;
         facts->is_slow = msk_nova_move_is_slow(self);
         facts->is_late = msk_now_us() > late_after_us(self);
@@ -446,7 +457,6 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
     }
     self.target = g_strdup(evacuation->reserved);
     if (move->instance != NULL) {
-        self.is_restarted_after_crash = move->instance->is_restarted;
         self.may_be_arriving = g_get_real_time() - move->instance->changed_us < MSK_STUCK_TASK_US;
         self.record = *(const MskNovaRecord *) move->instance->record;
         self.record.server = msk_server_copy(self.record.server);

@@ -62,8 +62,7 @@ new_instance(const MskInstanceRules *rules, MskNovaRecord *record, unsigned n_fa
         .name = server->name,
         .size = (uint64_t) server->vcpus * 1024 + server->memory_mib,
         .should_run = (by_move && server->power_state != MSK_POWER_OFF) ||
-                      (msk_server_wanted(server, MSK_WANTED_UNKNOWN) == MSK_WANTED_RUNNING &&
-                       !msk_server_is_off_in_snapshot(server)),
+                      msk_server_is_shown_running(server),
         .n_setbacks = n_failed_moves / MSK_FAILURES_PER_SETBACK,
         .error = by_move                            ? MSK_IN_ERROR_BY_MOVE
                  : server->vm_state == MSK_VM_ERROR ? MSK_IN_ERROR

@@ -15,10 +15,18 @@ static const char *const status_names[] = {
     [MSK_MOVE_FAILED] = "failed",
 };
 
-static const char *const wanted_names[] = {
-    [MSK_WANTED_UNKNOWN] = "unknown",   [MSK_WANTED_RUNNING] = "running",
-    [MSK_WANTED_LEFT_OFF] = "left_off", [MSK_WANTED_STOPPED] = "stopped",
-    [MSK_WANTED_ERROR] = "error",
+/* The column wanted. Of two words with the same meaning, the first is written. */
+static const struct {
+    const char *word;
+    MskWish wish;
+    MskOffCause off_cause;
+} wanted[] = {
+    {"unknown", MSK_WISH_UNKNOWN, MSK_OFF_ON_PURPOSE},
+    {"running", MSK_WISH_RUNNING, MSK_OFF_ON_PURPOSE},
+    {"stopped", MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE},
+    {"left_off", MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE},
+    {"error", MSK_WISH_STOPPED, MSK_OFF_IN_ERROR},
+    {"undecided", MSK_WISH_STOPPED, MSK_OFF_UNDECIDED},
 };
 
 void
@@ -80,12 +88,17 @@ save_vmove(MskDb *db, const char *notification_uuid, const char *source_host, co
 }
 
 bool
-msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wanted, bool locked,
-                           GError **error)
+msk_store_write_move_state(MskDb *db, const MskMoveRow *row, GError **error)
 {
+    size_t i = 0;
+
+    while (wanted[i].wish != row->wish || wanted[i].off_cause != row->off_cause) {
+        i++;
+        g_assert(i < G_N_ELEMENTS(wanted));
+    }
     return msk_db_run(
         db, "REPLACE INTO masakari_c_move_states (vmove_uuid, wanted, locked) VALUES (?, ?, ?)",
-        MSK_DB_ARGS(MSK_DB_T(vmove_uuid), MSK_DB_T(wanted_names[wanted]), MSK_DB_I(locked)), NULL,
+        MSK_DB_ARGS(MSK_DB_T(row->uuid), MSK_DB_T(wanted[i].word), MSK_DB_I(row->locked)), NULL,
         error);
 }
 
@@ -95,7 +108,7 @@ msk_store_write_move(MskDb *db, const char *notification_uuid, const char *sourc
 {
     return save_vmove(db, notification_uuid, source_host, row, error) &&
            msk_store_note_evacuated(db, notification_uuid, row, error) &&
-           msk_store_write_move_state(db, row->uuid, row->wanted, row->locked, error);
+           msk_store_write_move_state(db, row, error);
 }
 
 static MskStoreResult
@@ -135,7 +148,12 @@ read_move(MskDbStatement *row)
     self->dest_host = msk_db_dup(row, 5);
     self->start_us = msk_db_time(row, 6);
     self->end_us = msk_db_time(row, 7);
-    self->wanted = (MskWanted) MSK_ROWS_INDEX(wanted_names, msk_db_text(row, 8));
+    for (size_t i = 0; i < G_N_ELEMENTS(wanted); i++) {
+        if (g_strcmp0(wanted[i].word, msk_db_text(row, 8)) == 0) {
+            self->wish = wanted[i].wish;
+            self->off_cause = wanted[i].off_cause;
+        }
+    }
     self->locked = msk_db_int(row, 9) != 0;
     return self;
 }
@@ -180,17 +198,6 @@ msk_store_moves_list_unfinished(MskStore *self, const char *source_host, GPtrArr
     return list_moves(
         self, SELECT "t.source_host = ? AND t.status IN ('ongoing', 'failed') ORDER BY t.id",
         source_host, ret, error);
-}
-
-MskStoreResult
-msk_store_moves_list_awaited(MskStore *self, const char *instance_uuid, GPtrArray **ret,
-                             GError **error)
-{
-    return list_moves(
-        self,
-        SELECT "t.notification_uuid IN (SELECT notification_uuid FROM masakari_c_host_states WHERE "
-               "is_watched = 1 AND has_open_moves = 1) AND t.instance_uuid = ? ORDER BY t.id",
-        instance_uuid, ret, error);
 }
 
 MskStoreResult

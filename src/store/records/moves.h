@@ -7,6 +7,7 @@
  */
 
 #include "store/records/claims.h"
+#include "store/records/wish.h"
 
 typedef enum {
     MSK_MOVE_PENDING,
@@ -16,15 +17,12 @@ typedef enum {
     MSK_MOVE_FAILED,
 } MskMoveStatus;
 
-/* The state that an instance must have on its new host. It is stored before the first request,
- * because a reset or a failed evacuation puts the instance in error and hides its earlier state. */
+/* Why an instance is to stay off on its new host. */
 typedef enum {
-    MSK_WANTED_UNKNOWN,
-    MSK_WANTED_RUNNING,
-    MSK_WANTED_LEFT_OFF, /* it is stopped, and its evacuation leaves it so */
-    MSK_WANTED_STOPPED,  /* its evacuation starts it, although it did not run */
-    MSK_WANTED_ERROR,    /* the same, and it was in error */
-} MskWanted;
+    MSK_OFF_ON_PURPOSE,
+    MSK_OFF_IN_ERROR, /* Nova showed it in error, and is to do so again */
+    MSK_OFF_UNDECIDED,
+} MskOffCause;
 
 typedef struct {
     char *uuid; /* of the row */
@@ -35,8 +33,11 @@ typedef struct {
     char *dest_host;  /* (nullable) */
     int64_t start_us; /* since the epoch; 0: not yet */
     int64_t end_us;
-    MskWanted wanted;
-    bool locked; /* by the engine */
+    /* With Nova: whether it is to run on its new host. That is stored before the first request,
+     * because a reset or a failed evacuation puts the instance in error, which hides its state. */
+    MskWish wish;
+    MskOffCause off_cause; /* with STOPPED */
+    bool locked;           /* by the engine */
 } MskMoveRow;
 
 void msk_move_row_free(MskMoveRow *self);
@@ -50,12 +51,19 @@ msk_move_has_ended(const MskMoveRow *self)
     return self->status != MSK_MOVE_PENDING && self->status != MSK_MOVE_ONGOING;
 }
 
+/** msk_move_was_stopped: whether the instance was off before, and not in error. */
+static inline bool
+msk_move_was_stopped(const MskMoveRow *self)
+{
+    return self->wish == MSK_WISH_STOPPED && self->off_cause != MSK_OFF_IN_ERROR;
+}
+
 /** msk_move_has_to_stop: whether Nova may yet start an instance that did not run. */
 static inline bool
 msk_move_has_to_stop(const MskMoveRow *self)
 {
     return (self->status == MSK_MOVE_ONGOING || self->status == MSK_MOVE_FAILED) &&
-           (self->wanted == MSK_WANTED_STOPPED || self->wanted == MSK_WANTED_ERROR);
+           self->wish == MSK_WISH_STOPPED;
 }
 
 /** msk_store_moves_save: inserts or updates @rows in one transaction.
@@ -68,12 +76,6 @@ MskStoreResult msk_store_moves_save(MskStore *self, const MskClaimRef *ref, cons
  *  Returns: DONE. */
 MskStoreResult msk_store_moves_list(MskStore *self, const char *notification_uuid, GPtrArray **ret,
                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;
-
-/** msk_store_moves_list_awaited: the same for those of one instance, from all hosts that have
- *  open moves. */
-MskStoreResult msk_store_moves_list_awaited(MskStore *self, const char *instance_uuid,
-                                            GPtrArray **ret,
-                                            GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_moves_list_unfinished: the same for those from a host that have failed or are ongoing,
  *  of any notification. */

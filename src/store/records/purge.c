@@ -73,6 +73,7 @@ static const struct {
      "status, id",
      {{"masakari_c_claims", "notification_uuid"},
       {"masakari_c_reserved_hosts", "notification_uuid"},
+      {"masakari_c_wishes", "notification_uuid"},
       {"masakari_c_events", "notification_uuid"},
       {"logbooks", "uuid"}}},
     {"failover_segments",

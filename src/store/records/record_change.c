@@ -406,6 +406,9 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
          msk_store_write_instance_record(db, around.instance_before, ret->instance, error)) &&
         (change.move == NULL ||
          msk_store_write_move(db, ref->notification_uuid, host->name, change.move, error)) &&
+        (change.requested.wish == MSK_WISH_UNKNOWN ||
+         msk_store_write_wish(db, ref->notification_uuid, change.requested.instance_uuid,
+                              change.requested.wish, error)) &&
         (change.work == NULL || msk_store_write_work(db, change.work, change.done_step, error)) &&
         follow_wish(db, around.instance_before, &change, error) &&
         follow_return(db, around.host_before, ret->host, error) &&

@@ -55,7 +55,11 @@ typedef struct {
     MskGuestWish owners_wish; /* for the instance, as a notification or a command shows it */
     MskRecordTime ran_at;   /* on plain KVM hosts: its monitor says that it still ran then; or 0 */
     const MskMoveRow *move; /* (nullable) of the claim's notification, from this host */
-    const MskWork *work;    /* (nullable) one of @open_work, which has changed or was added */
+    struct {
+        const char *instance_uuid;
+        MskWish wish; /* unless it is UNKNOWN: a request to Nova follows, see stored_wish.h */
+    } requested;
+    const MskWork *work;          /* (nullable) one of @open_work, which has changed or was added */
     const MskWorkStep *done_step; /* (nullable) of @work: it has just been carried out */
     MskOutageEnd outage_end; /* of the instance; the beginning of an outage is noticed by itself */
     /* With a payload: an attempt begins, for the instance if there is one. Its receipt is that of

@@ -109,8 +109,9 @@ bool msk_store_keep_refused(MskDb *db, const char *host_uuid, const MskNotificat
 bool msk_store_keep_cancelled(MskDb *db, const MskNotification *cancelled, GError **error);
 bool msk_store_forget_refused(MskDb *db, const char *digest, GError **error);
 
-bool msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wanted, bool locked,
-                                GError **error);
+bool msk_store_write_move_state(MskDb *db, const MskMoveRow *row, GError **error);
+bool msk_store_write_wish(MskDb *db, const char *notification_uuid, const char *instance_uuid,
+                          MskWish wish, GError **error);
 bool msk_store_write_event(MskDb *db, const MskEvent *event, GError **error);
 /** msk_store_read_pauses: Returns: (nullable) (element-type MskPause) those that are in force. */
 GPtrArray *msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error);

@@ -283,21 +283,22 @@ check_instances(const World *self)
 static const struct {
     const char *status;
     const char *words;
-    MskWanted wanted;
+    MskWish wish;
+MskOffCause off_cause;
     bool locked;
 } moves[] = {
-    {"pending", "1 pending unknown", MSK_WANTED_UNKNOWN, false},
-    {"ongoing", "1 ongoing active lock-ours", MSK_WANTED_RUNNING, true},
-    {"ongoing", "1 ongoing active busy off", MSK_WANTED_RUNNING, false},
-    {"ongoing", "1 ongoing stopped off", MSK_WANTED_LEFT_OFF, false},
-    {"ongoing", "2 ongoing stopped busy off lock-ours", MSK_WANTED_STOPPED, true},
-    {"ongoing", "1 ongoing paused", MSK_WANTED_STOPPED, false},
-    {"ongoing", "1 ongoing resized", MSK_WANTED_RUNNING, false},
-    {"ongoing", "1 ongoing resized off", MSK_WANTED_STOPPED, false},
-    {"failed", "3 over error", MSK_WANTED_ERROR, false},
-    {"failed", "1 over active", MSK_WANTED_RUNNING, false},
-    {"succeeded", "1 over active lock-ours", MSK_WANTED_RUNNING, true},
-    {"failed", "", MSK_WANTED_UNKNOWN, false},
+    {"pending", "1 pending unknown", MSK_WISH_UNKNOWN, 0, false},
+    {"ongoing", "1 ongoing active lock-ours", MSK_WISH_RUNNING, 0, true},
+    {"ongoing", "1 ongoing active busy off", MSK_WISH_RUNNING, 0, false},
+    {"ongoing", "1 ongoing stopped off", MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE, false},
+    {"ongoing", "2 ongoing stopped busy off lock-ours", MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE, true},
+    {"ongoing", "1 ongoing paused", MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE, false},
+    {"ongoing", "1 ongoing resized", MSK_WISH_RUNNING, 0, false},
+    {"ongoing", "1 ongoing resized off", MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE, false},
+    {"failed", "3 over error", MSK_WISH_STOPPED, MSK_OFF_IN_ERROR, false},
+    {"failed", "1 over active", MSK_WISH_RUNNING, 0, false},
+    {"succeeded", "1 over active lock-ours", MSK_WISH_RUNNING, 0, true},
+    {"failed", "", MSK_WISH_UNKNOWN, 0, false},
 };
 
 static void
@@ -324,7 +325,8 @@ check_moves(const World *self)
 
         g_test_message("%s: %s", moves[i].status, moves[i].words);
         g_assert_cmpstr(msk_move_status_name(row->status), ==, moves[i].status);
-        g_assert_cmpint(row->wanted, ==, moves[i].wanted);
+        g_assert_cmpint(row->wish, ==, moves[i].wish);
+        g_assert_cmpint(row->off_cause, ==, moves[i].off_cause);
         g_assert_cmpint(row->locked, ==, moves[i].locked);
     }
     ASSERT_DONE(msk_store_reserved_find(self->fixture.store, "moving", &reserved, error));

@@ -92,20 +92,18 @@ convert_move(MskDb *db, char **row, GError **error)
 {
     g_auto(GStrv) parts = g_strsplit(row[1], " ", -1);
     const char *const *words = (const char *const *) parts;
-    MskWanted wanted = MSK_WANTED_STOPPED;
+    MskMoveRow move = {
+        .uuid = row[0], .wish = MSK_WISH_STOPPED, .locked = g_strv_contains(words, "lock-ours")};
 
     if (g_strv_length(parts) < 3 || g_strv_contains(words, "unknown")) {
-        wanted = MSK_WANTED_UNKNOWN;
+        move.wish = MSK_WISH_UNKNOWN;
     } else if (g_strv_contains(words, "active") ||
                (g_strv_contains(words, "resized") && !g_strv_contains(words, "off"))) {
-        wanted = MSK_WANTED_RUNNING;
-    } else if (g_strv_contains(words, "stopped") && !g_strv_contains(words, "busy")) {
-        wanted = MSK_WANTED_LEFT_OFF;
+        move.wish = MSK_WISH_RUNNING;
     } else if (g_strv_contains(words, "error")) {
-        wanted = MSK_WANTED_ERROR;
+        move.off_cause = MSK_OFF_IN_ERROR;
     }
-    return msk_store_write_move_state(db, row[0], wanted, g_strv_contains(words, "lock-ours"),
-                                      error);
+    return msk_store_write_move_state(db, &move, error);
 }
 
 /* ---- hosts ------------------------------------------------------------------------------- */

@@ -64,16 +64,17 @@ test_the_next_engine_reads_what_was_saved(void)
 {
     static const struct {
         MskMoveStatus status;
-        MskWanted wanted;
+        MskWish wish;
+MskOffCause off_cause;
         bool locked;
         bool has_message;
         bool is_unfinished;
     } rows[] = {
-        {MSK_MOVE_PENDING, MSK_WANTED_UNKNOWN, false, false, false},
-        {MSK_MOVE_ONGOING, MSK_WANTED_RUNNING, true, false, true},
-        {MSK_MOVE_FAILED, MSK_WANTED_ERROR, true, true, true},
-        {MSK_MOVE_IGNORED, MSK_WANTED_LEFT_OFF, false, true, false},
-        {MSK_MOVE_SUCCEEDED, MSK_WANTED_STOPPED, false, true, false},
+        {MSK_MOVE_PENDING, MSK_WISH_UNKNOWN, 0, false, false, false},
+        {MSK_MOVE_ONGOING, MSK_WISH_RUNNING, 0, true, false, true},
+        {MSK_MOVE_FAILED, MSK_WISH_STOPPED, MSK_OFF_IN_ERROR, true, true, true},
+        {MSK_MOVE_IGNORED, MSK_WISH_STOPPED, MSK_OFF_UNDECIDED, false, true, false},
+        {MSK_MOVE_SUCCEEDED, MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE, false, true, false},
     };
     World world;
     g_autoptr(GPtrArray) moves = plan_moves();
@@ -91,7 +92,8 @@ test_the_next_engine_reads_what_was_saved(void)
 
         g_test_message("%s", msk_move_status_name(rows[i].status));
         first->status = rows[i].status;
-        first->wanted = rows[i].wanted;
+        first->wish = rows[i].wish;
+        first->off_cause = rows[i].off_cause;
         first->locked = rows[i].locked;
         ASSERT_DONE(save(&world, moves, error));
         ASSERT_DONE(msk_store_moves_list(store, world.ref.notification_uuid, &read, error));
@@ -102,7 +104,8 @@ test_the_next_engine_reads_what_was_saved(void)
 
         g_assert_cmpstr(one->uuid, ==, first->uuid);
         g_assert_cmpint(one->status, ==, rows[i].status);
-        g_assert_cmpint(one->wanted, ==, rows[i].wanted);
+        g_assert_cmpint(one->wish, ==, rows[i].wish);
+        g_assert_cmpint(one->off_cause, ==, rows[i].off_cause);
         g_assert_cmpint(one->locked, ==, rows[i].locked);
         g_assert_cmpstr(one->message, ==, rows[i].has_message ? "why" : NULL);
         g_assert_cmpstr(one->dest_host, ==, "h2");

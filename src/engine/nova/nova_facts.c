@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/nova/nova_facts.h"
+
+#include "engine/nova/evacuation_step.h"
+#include "engine/nova/instance_actions.h"
+
+static MskOwnStop
+own_stop_of(const MskNovaSources *from)
+{
+    return from->record != NULL ? from->record->restart.own_stop : MSK_OWN_STOP_NONE;
+}
+
+/* An operator may use the engine's account too, so the account counts only for a request whose ID
+ * the engine has not learned. Returns: the stored wish, or UNKNOWN if @action is not the engine's.
+ */
+static MskWish
+wish_before_own(const MskNovaSources *from, const MskServerAction *action)
+{
+    const MskStoredWish *stored = &from->stored;
+    bool may_be_own_stop = action->ours && msk_action_does(action, MSK_ACTION_STOPS);
+    bool may_be_own_move = action->ours && msk_action_does(action, MSK_ACTION_EVACUATES);
+
+    if (stored->wish != MSK_WISH_UNKNOWN) {
+        bool is_own = (*stored->cursor != '\0' && g_str_equal(action->id.text, stored->cursor)) ||
+                      (stored->n_unanswered > 0 && (may_be_own_stop || may_be_own_move)) ||
+                      (own_stop_of(from) == MSK_OWN_STOP_UNANSWERED && may_be_own_stop);
+
+        return is_own ? stored->wish : MSK_WISH_UNKNOWN;
+    }
+    /* Earlier releases stored no wish, but they noted their stops and their moves. */
+    if (may_be_own_stop && own_stop_of(from) != MSK_OWN_STOP_NONE) {
+        return MSK_WISH_RUNNING;
+    }
+    return may_be_own_move && from->move != NULL && from->move->start_us > 0 ? from->move->wish
+                                                                             : MSK_WISH_UNKNOWN;
+}
+
+const MskServerAction *
+msk_nova_own_request(const MskNovaSources *from)
+{
+    for (unsigned i = 0; i < from->actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(from->actions, i);
+
+        if (wish_before_own(from, action) != MSK_WISH_UNKNOWN) {
+            return action;
+        }
+        /* The engine's drains and resets have no cursor, and neither starts nor stops a guest. */
+        unsigned changes = MSK_ACTION_STARTS | MSK_ACTION_STOPS | MSK_ACTION_REBUILDS |
+                           (action->failed ? 0 : MSK_ACTION_EVACUATES) |
+                           (action->ours ? 0 : MSK_ACTION_MIGRATES | MSK_ACTION_RESETS);
+
+        if (action->by_user && msk_action_does(action, changes)) {
+            return NULL;
+        }
+    }
+    return NULL;
+}
+
+/* A rebuild, a resize, a snapshot and an evacuation leave a stopped server off, and the log does
+ * not say whether it was. It has run after one of them if Nova does not show it off, or has stopped
+ * or live-migrated it since. Returns: (nullable) the last action that has given it a process. */
+static const MskServerAction *
+find_last_start(const MskNovaSources *from)
+{
+    bool ran_later =
+        from->server->vm_state != MSK_VM_STOPPED && from->server->power_state != MSK_POWER_OFF;
+
+    for (unsigned i = 0; i < from->actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(from->actions, i);
+
+        if (!action->failed &&
+            msk_action_does(action, ran_later ? MSK_ACTION_NEW_PROCESS
+                                              : MSK_ACTION_STARTS | MSK_ACTION_MIGRATES)) {
+            return action;
+        }
+        ran_later = ran_later || msk_action_does(action, MSK_ACTION_STOPS);
+    }
+    return NULL;
+}
+
+/* @last_start: (nullable) */
+static MskWish
+find_wish(const MskNovaSources *from, const MskServerAction *last_start)
+{
+    for (unsigned i = 0; i < from->actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(from->actions, i);
+        MskWish stored = wish_before_own(from, action);
+
+        if (stored != MSK_WISH_UNKNOWN) {
+            return stored;
+        }
+        /* nova-compute logs a stop without a user when it finds that a QEMU process has ended. */
+        if (!action->by_user) {
+            continue;
+        }
+        if (msk_action_does(action, MSK_ACTION_DELETES)) {
+            return MSK_WISH_DELETED;
+        }
+        /* After a stop that Nova has failed, the guest has gone on running. */
+        if (msk_action_does(action, MSK_ACTION_STOPS) && !action->failed) {
+            return MSK_WISH_STOPPED;
+        }
+        if (msk_action_does(action, MSK_ACTION_STARTS) ||
+            (action == last_start && msk_action_does(action, MSK_ACTION_BOOTS))) {
+            return MSK_WISH_RUNNING;
+        }
+    }
+    return MSK_WISH_RUNNING;
+}
+
+/* The monitor reports it as an orderly stop when Nova ends a QEMU process to replace it. */
+static bool
+is_interrupted(const MskNovaSources *from, const MskServerAction *own)
+{
+    bool is_down = from->record != NULL && from->record->state != MSK_AT_REST;
+
+    return msk_server_is_being_booted(from->server) ||
+           (is_down && msk_has_last_request_failed(from->actions)) ||
+           (is_down && own_stop_of(from) != MSK_OWN_STOP_NONE &&
+            msk_action_does(own, MSK_ACTION_STOPS));
+}
+
+MskBackendFacts
+msk_nova_facts(const MskNovaSources *from)
+{
+    const MskServerAction *last_start = find_last_start(from);
+    const MskServerAction *own = msk_nova_own_request(from);
+    /* The engine pauses a server in order to resume it after I/O errors. */
+    bool is_halted = msk_server_is_halted(from->server) && !msk_action_does(own, MSK_ACTION_STOPS);
+
+    return (MskBackendFacts){
+        .wish = is_halted ? MSK_WISH_STOPPED : find_wish(from, last_start),
+        .started_at = {msk_action_time_us(last_start)},
+        .is_interrupted = is_interrupted(from, own),
+    };
+}
