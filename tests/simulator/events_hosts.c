@@ -2,7 +2,6 @@
 
 /* What happens to hosts, and what the engines can see of them. */
 
-#include "engine/settings/time_limits.h"
 #include "events.h"
 #include "facts.h"
 #include "properties.h"
@@ -85,11 +84,20 @@ sim_give_up_servers(const SimHost *host, SimExemption decision)
     }
 }
 
-static void
-lose_wish(SimServer *server, SimExemption limit)
+/* Whether nothing outside @host can tell that the server should run. Without runs, that includes a
+ * crash or a boot after which Nova or libvirt only show it as off. */
+static bool
+is_change_unreported(const SimServer *server, const SimHost *host)
 {
-    sim_forget_wish(server, limit);
-    sim_excuse_by_limit(server, limit);
+    if (sim_has_runs()) {
+        return server->unseen_us != 0 && !msk_run_list_is_acknowledged(sim_monitor_runs(host));
+    }
+    bool is_crash_unreported = server->crashed_on != NULL && server->copies == 0 &&
+                               server->lost_with == NULL && server->reported_life != server->life;
+
+    return server->unseen_us != 0 ||
+           ((is_crash_unreported || server->is_boot_unreported) &&
+            (cloud.is_libvirt || server->is_off || server->vm_state == MSK_VM_ERROR));
 }
 
 /* What no engine can learn any more once the host has lost its power. */
@@ -98,36 +106,19 @@ lose_knowledge(const SimHost *host)
 {
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
-        bool is_unreported =
-            (server->crashed_on == host || (server->crashed_on != NULL && server->host == host)) &&
-            server->copies == 0 && server->wish == SIM_WISH_ON && server->lost_with == NULL &&
-            server->reported_life != server->life;
-        bool is_in_spool =
-            server->host == host && server->is_boot_unreported && server->wish == SIM_WISH_ON;
-        bool is_cause_unknown =
-            cloud.is_libvirt ? is_unreported && server->forgotten_crash_us == server->crashed_us
-                             : server->is_off || server->vm_state == MSK_VM_ERROR;
 
-        if (server->host == host && sim_has_runs() &&
-            !msk_run_list_is_acknowledged(sim_monitor_runs(host))) {
+        if (server->host != host) {
+            continue;
+        }
+        if (sim_has_runs() && !msk_run_list_is_acknowledged(sim_monitor_runs(host))) {
             sim_leave_second_grade(server, "its host dies before the monitor has checked in");
         }
-        if ((is_unreported || is_in_spool) && is_cause_unknown) {
-            lose_wish(server,
-                      cloud.is_libvirt ? SIM_EXEMPT_FORGOTTEN_CRASH : SIM_EXEMPT_UNREPORTED_CRASH);
+        if (server->wish == SIM_WISH_ON && is_change_unreported(server, host)) {
+            sim_forget_wish(server, SIM_EXEMPT_UNREPORTED_CHANGE);
+            sim_excuse_by_limit(server, SIM_EXEMPT_UNREPORTED_CHANGE);
         }
-        bool looks_like_reboot = server->stopped_us - server->booted_us < MSK_CLOCK_SKEW_US;
-
-        if (server->host == host && server->powered_itself_off &&
-            server->wish != SIM_WISH_DELETED &&
-            (!server->is_off || (looks_like_reboot && nova.clock_us != 0))) {
-            sim_forget_wish(server, SIM_EXEMPT_UNNOTICED_POWER_OFF);
-        }
-        if (server->host == host && server->migrating_to != NULL && !cloud.is_libvirt) {
+        if (server->migrating_to != NULL && !cloud.is_libvirt) {
             sim_excuse_by_limit(server, SIM_EXEMPT_DEATH_DURING_MIGRATION);
-        }
-        if (server->host == host && server->unseen_us != 0) {
-            lose_wish(server, SIM_EXEMPT_UNREAD_CHANGE);
         }
     }
 }
@@ -412,13 +403,6 @@ libvirtd_restarts(SimHost *host)
     if (!host->libvirtd_down) {
         sim_log("libvirtd of %s is down", host->name);
         host->libvirtd_down = true;
-        for (unsigned i = 0; i < cloud.n_servers; i++) {
-            SimServer *server = &cloud.servers[i];
-
-            if (server->host == host && sim_now_us() - server->crashed_us < READ_US / 2) {
-                server->forgotten_crash_us = server->crashed_us;
-            }
-        }
         host->answers_since_us = cloud.is_libvirt ? 0 : host->answers_since_us;
         sim_sleep(seconds(chance(0.7) ? 20 : 150));
         host->libvirtd_down = false;

@@ -54,7 +54,7 @@ server_hangs(SimServer *server)
         server->migrating_to == NULL &&
         !sim_exempt_if(waits_for_disks, SIM_EXEMPT_HANG_WITHOUT_STORAGE)) {
         (cloud.is_libvirt ? sim_guest_halt : sim_halt)(server);
-        sim_spool_hang(server);
+        sim_spool_hang(server, server->host);
     }
 }
 
@@ -145,27 +145,12 @@ may_be_stopped(const SimServer *server)
                           SIM_EXEMPT_AMBIGUOUS_STOP);
 }
 
-static bool
-has_left_all_segments_unseen(const SimServer *server)
-{
-    for (unsigned i = 0; server->arrived_us != 0 && i < cloud.n_hosts; i++) {
-        if (cloud.hosts[i].died_us > server->arrived_us &&
-            cloud.hosts[i].died_us < server->arrived_us + SIM_RACE_US) {
-            return server->host->holds_us[SIM_HOLD_REMOVED] != 0;
-        }
-    }
-    return false;
-}
-
 void
 stop_guest(SimServer *server)
 {
     if (may_be_stopped(server)) {
         server->unseen_us = sim_now_us();
         sim_guest_stop(server);
-        if (has_left_all_segments_unseen(server)) {
-            sim_forget_wish(server, SIM_EXEMPT_STOP_ON_REMOVED_TARGET);
-        }
     }
 }
 
@@ -216,7 +201,7 @@ owner_starts(SimServer *server)
     }
 }
 
-/* Without Nova it is stopped first, as a running domain that vanishes looks migrated. */
+/* Without Nova it is destroyed, and undefined at once or a while later. */
 void
 owner_deletes(SimServer *server)
 {
@@ -225,10 +210,7 @@ owner_deletes(SimServer *server)
         return;
     }
     stop_guest(server);
-    while (server->unseen_us != 0 && !server->host->off) {
-        sim_exempt(SIM_EXEMPT_AMBIGUOUS_STOP);
-        sim_sleep(SECOND);
-    }
+    sim_sleep(chance(0.5) ? 0 : seconds(20));
     if (is_reachable(server->host) && server->wish == SIM_WISH_OFF) {
         server->unseen_us = sim_now_us();
         sim_guest_vanish(server);

@@ -60,6 +60,13 @@ check_request(SimServer *server, const char *what)
     }
 }
 
+bool
+sim_runs_once_more(const SimServer *server)
+{
+    return server->wish == SIM_WISH_OFF && server->copies != 0 && server->task_state == NULL &&
+           sim_grade(server) == SIM_GRADE_THIRD;
+}
+
 void
 check_copies(const SimServer *server)
 {
@@ -252,13 +259,16 @@ check_finished(const MskNotification *notification, const GPtrArray *down)
         const SimServer *server = &cloud.servers[i];
         const MskInstanceRecord *record = msk_down_find(down, server->uuid);
         bool is_left_to_record =
-            record != NULL && (g_str_equal(notification->type, "COMPUTE_HOST") ||
+            record != NULL && (record->state == MSK_DOWN_UNDECIDED ||
+                               g_str_equal(notification->type, "COMPUTE_HOST") ||
                                !g_str_equal(record->host_uuid, notification->source_host_uuid));
 
         if (g_strcmp0(server->requested_by, request) == 0 &&
             server->seen_us <= server->requested_us && !is_of_another(server, notification) &&
-            server->wish != SIM_WISH_DELETED && !sim_may_stay_off(server) && !is_left_to_record) {
-            sim_fail(
+            server->wish != SIM_WISH_DELETED && !sim_may_stay_off(server) && !is_left_to_record &&
+            !sim_runs_once_more(server)) {
+            sim_fail_in(
+                sim_grade(server),
                 "finished, and nobody has seen %s as its owner wants it: it should %s, and is %s",
                 server->uuid, server->wish == SIM_WISH_ON ? "run" : "not run",
                 msk_vm_state_name(server->vm_state));
@@ -345,7 +355,11 @@ is_protected(const SimServer *server)
         cloud.monitors < (has_booted ? SIM_MONITORS_0_4_0 : SIM_MONITORS_PYTHON)) {
         return false;
     }
-    return server->ha_enabled && !server->is_excluded &&
+    /* The other limits are failures of which no engine can learn. */
+    if (server->limit != SIM_EXEMPT_NONE && server->limit != SIM_EXEMPT_DEATH_DURING_MIGRATION) {
+        return false;
+    }
+    return server->ha_enabled && !server->is_excluded && !server->is_given_up &&
            !(has_booted && sim_is_set("host_failure.restart_after_boot=false"));
 }
 
@@ -361,8 +375,8 @@ sim_find_hidden_server(void)
         const SimServer *server = &cloud.servers[i];
 
         if (server->wish == SIM_WISH_ON && server->copies == 0 && is_protected(server) &&
-            !sim_may_stay_off(server) && msk_down_find(down, server->uuid) == NULL &&
-            !is_shown_as_missing(server->host) && !is_shown_as_missing(server->lost_with)) {
+            msk_down_find(down, server->uuid) == NULL && !is_shown_as_missing(server->host) &&
+            !is_shown_as_missing(server->lost_with)) {
             return server;
         }
     }

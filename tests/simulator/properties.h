@@ -33,6 +33,9 @@ typedef enum {
 
 /** check_request: an engine's request to @what the server is about to be carried out. */
 void check_request(SimServer *server, const char *what);
+/** sim_runs_once_more: an evacuation has started a server that its owner had stopped, and its grade
+ *  allows the engine to leave it so. */
+bool sim_runs_once_more(const SimServer *server);
 /** check_copies: something has become of the server. */
 void check_copies(const SimServer *server);
 /** check_event: it is about to be stored. */

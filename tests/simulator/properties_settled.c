@@ -103,12 +103,11 @@ is_down(const SimServer *server)
            !is_unheard(server->host) && !sim_is_undecided(server);
 }
 
-/* An evacuation starts a server without a request to start it. */
 static bool
-runs_once_more(const SimServer *server)
+still_hangs(const SimServer *server)
 {
-    return server->wish == SIM_WISH_OFF && server->copies != 0 && server->task_state == NULL &&
-           sim_grade(server) == SIM_GRADE_THIRD;
+    return server->hangs && server->copies != 0 && server->wish == SIM_WISH_ON &&
+           !sim_may_stay_off(server) && sim_grade(server) == SIM_GRADE_SECOND;
 }
 
 static char *
@@ -117,11 +116,13 @@ find_forgotten_server(SimGrade *ret_grade)
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         const SimServer *server = &cloud.servers[i];
 
-        if (is_down(server) && !runs_once_more(server) && has_room(server)) {
+        if ((is_down(server) || still_hangs(server)) && !sim_runs_once_more(server) &&
+            has_room(server)) {
             *ret_grade = sim_grade(server);
             return g_strdup_printf("%s is forgotten: %s%s%s on %s, which is %s", server->uuid,
                                    server->paused_by_storage ? "paused"
                                    : server->had_io_errors   ? "with I/O errors"
+                                   : server->hangs           ? "hanging"
                                                              : msk_vm_state_name(server->vm_state),
                                    server->task_state != NULL ? " and " : "",
                                    server->task_state != NULL ? server->task_state : "",
@@ -374,7 +375,7 @@ sim_count_final_exemptions(void)
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
-        if (sim_is_right(server) || (runs_once_more(server) && sim_allow_extra_start(server))) {
+        if (sim_is_right(server) || (sim_runs_once_more(server) && sim_allow_extra_start(server))) {
             continue;
         }
         if (needs_operator(server)) {

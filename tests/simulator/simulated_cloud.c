@@ -202,13 +202,13 @@ void
 sim_excuse_by_limit(SimServer *server, SimExemption limit)
 {
     sim_exempt(limit);
-    server->has_met_limit = true;
+    server->limit = limit;
 }
 
 bool
 sim_may_stay_off(const SimServer *server)
 {
-    return server->is_given_up || server->has_met_limit;
+    return server->is_given_up || server->limit != SIM_EXEMPT_NONE;
 }
 
 void
@@ -362,7 +362,8 @@ spawn(SimServer *server, SimHost *host)
     server->paused_by_storage = false;
     server->had_io_errors = false;
     server->powered_itself_off = false;
-    server->is_given_up = server->has_met_limit = false;
+    server->is_given_up = false;
+    server->limit = SIM_EXEMPT_NONE;
     sim_start_process(server, host);
     server->is_boot_unreported = false;
     server->lost_with = NULL;
@@ -613,7 +614,8 @@ fail_launch(SimServer *server, SimHost *target)
     server->left_on |= bit(target);
     sim_start_process(server, target);
     sim_end_process(server, target, MSK_STOPPED_FAILED);
-    while (!cloud.reports_by_itself && (uuid = sim_report_server(server, target, SIM_IS_DOWN, died_us)) == NULL &&
+    while (!cloud.reports_by_itself &&
+           (uuid = sim_report_server(server, target, SIM_IS_DOWN, died_us)) == NULL &&
            server->is_evacuation_lost) {
         sim_sleep(5 * SECOND);
     }

@@ -101,30 +101,29 @@ typedef struct {
                                 clock */
     unsigned misreported_life;  /* in which another host than its own has reported a crash */
     bool is_given_up;           /* the operator has decided that it may stay off */
-    bool has_met_limit;         /* it may stay off, although it should run */
+    SimExemption limit;         /* by which it may stay off, although it should run */
     const SimHost *lost_with;   /* (nullable) it ran until this host went down */
     const SimHost *last_ran_on; /* of plain KVM hosts */
     int64_t by_hand_us;         /* when somebody last started or evacuated it; 0: never */
     int64_t resumed_us;         /* when an engine last resumed it; 0: never */
     int64_t owner_acted_us;     /* when its owner last stopped or rebuilt it; 0: never */
-    int64_t forgotten_crash_us; /* one after which libvirtd went down before it could be read */
     SimOrder order;
-    const SimHost *arriving_on;  /* see SimCloud.loses_arrivals */
-    bool is_outage_given_up;     /* `instance give-up` has ended the wait for its storage */
-    bool has_left_storage;       /* it has run on another host since its storage failed */
-    int64_t unseen_us;           /* a change that no engine can have read from libvirt yet */
-    int64_t saved_us;            /* when a late target changed its record, by Nova's clock */
-    int64_t arrived_us;          /* the end of its last migration; 0 after a start */
-    int64_t storage_reported_us; /* when the API learnt of the present outage; 0: not yet */
-    unsigned copies;             /* a bit for each host where it runs */
-    unsigned life;               /* counts its starts */
-    int64_t booted_us;           /* of the last one, on sim_now_us() */
-    unsigned n_evacuations;      /* that ended on another host */
-    bool hangs;                  /* its guest, or a disk */
-    bool powered_itself_off;     /* its guest did, and nobody has started it since */
-    const SimHost *crashed_on;   /* (nullable) where its QEMU last died */
-    unsigned ran_on;             /* a bit for each host that went down while it ran there */
-    const SimHost *storage_failed_on;    /* (nullable) */
+    const SimHost *arriving_on;       /* see SimCloud.loses_arrivals */
+    bool is_outage_given_up;          /* `instance give-up` has ended the wait for its storage */
+    bool has_left_storage;            /* it has run on another host since its storage failed */
+    int64_t unseen_us;                /* a change that no engine can have read from libvirt yet */
+    int64_t saved_us;                 /* when a late target changed its record, by Nova's clock */
+    int64_t arrived_us;               /* the end of its last migration; 0 after a start */
+    int64_t storage_reported_us;      /* when the API learnt of the present outage; 0: not yet */
+    unsigned copies;                  /* a bit for each host where it runs */
+    unsigned life;                    /* counts its starts */
+    int64_t booted_us;                /* of the last one, on sim_now_us() */
+    unsigned n_evacuations;           /* that ended on another host */
+    bool hangs;                       /* its guest, or a disk */
+    bool powered_itself_off;          /* its guest did, and nobody has started it since */
+    const SimHost *crashed_on;        /* (nullable) where its QEMU last died */
+    unsigned ran_on;                  /* a bit for each host that went down while it ran there */
+    const SimHost *storage_failed_on; /* (nullable) */
     bool paused_by_storage;
     bool had_io_errors;     /* its present guest */
     unsigned reported_life; /* the life whose end a monitor has reported */
@@ -275,7 +274,7 @@ MskCompute *sim_compute_new(void);
 /* ---- what happens to a server, and what its owner does -------------------------------------- */
 
 void sim_crash(SimServer *server);        /* its QEMU dies */
-void sim_destroy(SimServer *server); /* with virsh */
+void sim_destroy(SimServer *server);      /* with virsh */
 void sim_halt(SimServer *server);         /* its guest or a disk hangs */
 void sim_shut_down(SimServer *server);    /* its guest powers it off, without Nova */
 void sim_stop(SimServer *server);         /* by its owner */

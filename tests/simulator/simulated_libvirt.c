@@ -188,7 +188,8 @@ boot(SimServer *server, SimHost *host)
     server->hangs = false;
     server->paused_by_storage = false;
     server->had_io_errors = false;
-    server->is_given_up = server->has_met_limit = false;
+    server->is_given_up = false;
+    server->limit = SIM_EXEMPT_NONE;
     sim_start_process(server, host);
     server->lost_with = NULL;
     server->last_ran_on = host;
@@ -304,7 +305,8 @@ shut_down(const Request *request, GError **error)
     server->wish = server->order == SIM_ORDER_STOP ? SIM_WISH_OFF : server->wish;
     bool done = stop(request, error);
 
-    if (done && server->order == SIM_ORDER_STOP && sim_has_c_monitors() && !cloud.reports_by_itself) {
+    if (done && server->order == SIM_ORDER_STOP && sim_has_c_monitors() &&
+        !cloud.reports_by_itself) {
         sim_start_on_site(report_stop, server);
     }
     return done;
@@ -624,7 +626,8 @@ describe(MskCompute *driver, SimServer *server, const SimHost *host)
     self->name = g_strdup(server->uuid);
     self->host = g_strdup(host->name);
     self->vm_state = domain->vm_state;
-    self->domain_id = domain->vm_state != MSK_VM_STOPPED ? (unsigned) sim_domain_id(server, host) : 0;
+    self->domain_id =
+        domain->vm_state != MSK_VM_STOPPED ? (unsigned) sim_domain_id(server, host) : 0;
     self->stop_reason = compare_with_failure((Driver *) driver, server, host);
     self->is_held_by_migration = domain->vm_state == MSK_VM_OTHER;
     self->is_redefined = self->stop_reason != domain->stop_reason;

@@ -288,6 +288,9 @@ sim_move_process(SimServer *server, const SimHost *source, const SimHost *target
         add_process(server, target, MSK_STARTED_MIGRATED);
         send_event(server, target, MSK_LIFECYCLE_RESUMED, 0);
     }
+    if (sim_runs_on(server, target) && server->hangs && cloud.reports_by_itself) {
+        sim_spool_hang(server, target);
+    }
 }
 
 /* ---- hosts ------------------------------------------------------------------------------- */

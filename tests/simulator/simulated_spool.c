@@ -193,10 +193,10 @@ sim_spool_report(SimReport report)
 }
 
 void
-sim_spool_hang(SimServer *server)
+sim_spool_hang(SimServer *server, const SimHost *host)
 {
-    sim_spool_report((SimReport){server, server->host, HANG_EVENT, MSK_EVENT_STOPPED_FAILED,
-                                 .domain_id = sim_domain_id(server, server->host)});
+    sim_spool_report((SimReport){server, host, HANG_EVENT, MSK_EVENT_STOPPED_FAILED,
+                                 .domain_id = sim_domain_id(server, host)});
 }
 
 /* ---- what a scenario posts --------------------------------------------------------------- */
@@ -206,13 +206,19 @@ static SimReport
 make_report(SimServer *server, const SimHost *host, const char *event, const char *detail,
             int64_t happened_us)
 {
-    SimReport report = {server, host, event, detail, sim_present_run(server, host),
-                        sim_domain_id(server, host), .happened_us = happened_us,
+    SimReport report = {server,
+                        host,
+                        event,
+                        detail,
+                        sim_present_run(server, host),
+                        sim_domain_id(server, host),
+                        .happened_us = happened_us,
                         .life = server->life};
 
     if (is_crash(&report) || says(&report, MSK_EVENT_STOPPED_SHUTDOWN)) {
-        report.run = sim_find_ended_run(
-            server, host, is_crash(&report) ? MSK_RUN_CRASHED : MSK_RUN_STOPPED, happened_us + SECOND);
+        report.run =
+            sim_find_ended_run(server, host, is_crash(&report) ? MSK_RUN_CRASHED : MSK_RUN_STOPPED,
+                               happened_us + SECOND);
     }
     return report;
 }

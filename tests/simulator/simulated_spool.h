@@ -25,8 +25,8 @@ extern int64_t (*sim_monitor_delay)(void);
 /** sim_spool_report: of what happens now. Each monitor posts its notifications in order. If it
  *  reports by itself, it waits for the API, and repeats what is refused while that is true. */
 void sim_spool_report(SimReport report);
-/** sim_spool_hang: the guest monitor of its host has found it hanging. */
-void sim_spool_hang(SimServer *server);
+/** sim_spool_hang: the guest monitor of @host has found it hanging. */
+void sim_spool_hang(SimServer *server, const SimHost *host);
 
 /* ---- what a scenario posts at once ----------------------------------------------------------- */
 
@@ -37,8 +37,8 @@ typedef enum { SIM_IS_DOWN, SIM_HANGS } SimIncident;
 char *sim_report_server(SimServer *server, const SimHost *host, SimIncident incident,
                         int64_t happened_us);
 /** sim_report_event: any other event of a server. */
-void sim_report_event(SimServer *server, const SimHost *host, const char *event,
-                      const char *detail, int64_t happened_us);
+void sim_report_event(SimServer *server, const SimHost *host, const char *event, const char *detail,
+                      int64_t happened_us);
 /** sim_report_found_end: a monitor that was down finds that a QEMU process has ended. */
 void sim_report_found_end(SimServer *server, const SimHost *host, const char *detail,
                           int64_t started_us);
