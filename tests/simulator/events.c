@@ -27,7 +27,9 @@ chance(double of)
 SimServer *
 any_server(void)
 {
-    return &cloud.servers[chance(0.4) ? 0 : g_rand_int_range(dice, 0, (int) cloud.n_servers)];
+    return &cloud.servers[chance(site.keeps_second_grade ? 0.8 : 0.4)
+                              ? 0
+                              : g_rand_int_range(dice, 0, (int) cloud.n_servers)];
 }
 
 SimHost *
@@ -39,7 +41,7 @@ other_host(void)
 SimHost *
 any_host(void)
 {
-    return chance(0.7) ? any_server()->host : other_host();
+    return chance(site.keeps_second_grade ? 0.85 : 0.7) ? any_server()->host : other_host();
 }
 
 /* One of @host, or one that went down with it, if there is any. */
@@ -244,7 +246,7 @@ static const Kind kinds[] = {
     {"storage", BOTH, .of_server = storage_fails, .weight = 4},
     {"storage-flaps", BOTH, .of_server = storage_flaps, .weight = 2, .n_more = 1},
     {"storage-loss", BOTH, lose_storage, .weight = 4},
-    {"guest-powers-off", NOVA, .of_server = guest_powers_off, .weight = 1},
+    {"guest-powers-off", NOVA, .of_server = guest_powers_off, .weight = 2},
     {"stop", BOTH, .of_server = owner_stops, .weight = 2, .traits = SIM_REACTION},
     {"start", BOTH, .of_server = owner_starts, .weight = 3, .traits = SIM_REACTION},
     {"delete", BOTH, .of_server = owner_deletes, .weight = 1, .traits = SIM_REACTION},
@@ -435,7 +437,7 @@ weight_of(size_t i, SimTrait trait)
     if (!applies(i) || (kind->traits & trait) != trait || !fits_grade(1 + kind->n_more)) {
         return 0;
     }
-    return (int) kind->weight * (site.keeps_second_grade && meets_instances ? 3 : 1);
+    return (int) kind->weight + (site.keeps_second_grade && meets_instances ? 12 : 0);
 }
 
 void

@@ -5,7 +5,8 @@
 #include <string.h>
 
 #define MAX_VALUES  128
-#define MAX_RESULTS 8 /* of one statement: one for each host */
+#define MAX_RESULTS 8   /* of one statement: one for each host */
+#define ROWS        "*" /* stands for a column that inserts and deletes change */
 
 typedef struct {
     char *text; /* (nullable) */
@@ -22,7 +23,6 @@ typedef struct {
 typedef struct {
     sqlite3_stmt *native;
     bool is_query;
-    bool changes_rows; /* it inserts or deletes */
     bool changes_records;
     GPtrArray *read;    /* the versions of the columns that it reads, */
     GPtrArray *updated; /* and of those that it updates */
@@ -68,13 +68,17 @@ add_column(GPtrArray *versions, const char *table, const char *column)
         found = g_new0(uint64_t, 1);
         g_hash_table_insert(column_versions, g_steal_pointer(&name), found);
     }
-    g_ptr_array_add(versions, found);
+    if (!g_ptr_array_find(versions, found, NULL)) {
+        g_ptr_array_add(versions, found);
+    }
 }
 
 static int
 note_access(G_GNUC_UNUSED void *data, int action, const char *table, const char *column,
             G_GNUC_UNUSED const char *schema, G_GNUC_UNUSED const char *trigger)
 {
+    static const char *const time_tables[] = {"masakari_c_engines", "masakari_c_clock",
+                                              "masakari_c_stamps", NULL};
     Statement *self = in_preparation;
 
     if (self == NULL) {
@@ -82,12 +86,10 @@ note_access(G_GNUC_UNUSED void *data, int action, const char *table, const char 
     }
     if (action == SQLITE_READ) {
         add_column(self->read, table, column);
-    } else if (action == SQLITE_UPDATE) {
-        add_column(self->updated, table, column);
-        self->changes_records |=
-            !g_str_equal(table, "masakari_c_engines") && !g_str_equal(table, "masakari_c_clock");
-    } else if (action == SQLITE_INSERT || action == SQLITE_DELETE) {
-        self->changes_rows = self->changes_records = true;
+        add_column(self->read, table, ROWS);
+    } else if (action == SQLITE_UPDATE || action == SQLITE_INSERT || action == SQLITE_DELETE) {
+        add_column(self->updated, table, action == SQLITE_UPDATE ? column : ROWS);
+        self->changes_records |= !g_strv_contains(time_tables, table);
     }
     return SQLITE_OK;
 }
@@ -170,14 +172,10 @@ write_rows(MskDb *db, Statement *self, GError **error)
 {
     int more = msk_sqlite_driver.step(db, self->native, error);
 
-    if (more < 0 || (self->updated->len == 0 && !self->changes_rows) ||
-        msk_sqlite_driver.changes(db) == 0) {
+    if (more < 0 || self->updated->len == 0 || msk_sqlite_driver.changes(db) == 0) {
         return more;
     }
     n_record_writes += self->changes_records ? 1 : 0;
-    if (self->changes_rows) {
-        sim_query_cache_clear();
-    }
     for (unsigned i = 0; i < self->updated->len; i++) {
         *(uint64_t *) g_ptr_array_index(self->updated, i) = ++version;
     }

@@ -125,10 +125,9 @@ let_events_happen(void)
     sim_sleep((sim_is_set(SIM_CHECK_DEVICES) ? 60 : 10) * SECOND + seconds(10));
     trouble.random = g_rand_new_with_seed(g_rand_int(dice));
     trouble.chance = site.has_call_faults ? 0.02 : 0.0;
-    for (int i = g_rand_int_range(dice, site.keeps_second_grade ? 1 : 2, MAX_EVENTS + 1);
-         i > 0 && sim_may_add_event(); i--) {
+    for (int i = g_rand_int_range(dice, 2, MAX_EVENTS + 1); i > 0 && sim_may_add_event(); i--) {
         sim_start_event(SIM_ANY_EVENT, NULL, 0);
-        sim_sleep(chance(0.5) ? seconds(3) : seconds(60));
+        sim_sleep(seconds(chance(0.5) ? 3 : chance(0.5) ? 20 : 90));
     }
     while (sim_has_events()) {
         /* Engines that keep crashing end no recovery, and the operator waits for that. */
