@@ -336,13 +336,15 @@ sim_is_undecided(const SimServer *server)
     return false;
 }
 
+/* A host that is shown as down claims that nothing is left to do for it. */
 static bool
 is_shown_as_missing(const SimHost *host)
 {
     g_autoptr(MskHostRecord) record = host != NULL ? sim_host_status(host->name) : NULL;
 
-    return record != NULL && (msk_host_state_is_failed(msk_host_record_shown_state(record)) ||
-                              record->evidence.absence != MSK_ABSENCE_NONE);
+    return record != NULL && msk_host_record_shown_state(record) != MSK_HOST_DOWN &&
+           (msk_host_state_is_failed(msk_host_record_shown_state(record)) ||
+            record->evidence.absence != MSK_ABSENCE_NONE);
 }
 
 static bool
