@@ -65,7 +65,30 @@ check_storages(MskCheck *self, const GPtrArray *records)
 }
 
 static void
-check_instance_storages(MskCheck *self)
+report_undecided(MskCheck *self, const MskInstanceRecord *record, const GPtrArray *hosts)
+{
+    g_autofree char *remedy =
+        g_strdup_printf("to start it, run: %s %s; to leave it off, run: masakari-manage instance "
+                        "give-up %s",
+                        self->run->site->start_command, record->uuid, record->uuid);
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = ((const MskHostRecord *) g_ptr_array_index(hosts, i))->host;
+
+        if (g_str_equal(host->uuid, record->host_uuid)) {
+            msk_found(self->findings,
+                      MSK_AS(MSK_FOUND_INSTANCE_UNDECIDED, .host = host, .object = record->uuid),
+                      remedy,
+                      "instance %s on host %s is down, and it is not known whether it has crashed "
+                      "or was shut down",
+                      record->uuid, host->name);
+        }
+    }
+}
+
+/* @hosts: (element-type MskHostRecord) */
+static void
+check_down_instances(MskCheck *self, const GPtrArray *hosts)
 {
     g_autoptr(GPtrArray) down = NULL;
     g_auto(MskNames) failed = {0};
@@ -78,6 +101,8 @@ check_instance_storages(MskCheck *self)
 
         if (record->state == MSK_DOWN_STORAGE_FAILED) {
             msk_names_add_name(&failed, record->uuid);
+        } else if (record->state == MSK_DOWN_UNDECIDED) {
+            report_undecided(self, record, hosts);
         }
     }
     if (failed.n > 0) {
@@ -231,7 +256,7 @@ msk_check_recoveries(MskCheck *self)
         msk_check_read(self, msk_store_host_records(store, NULL, &records, NULL))) {
         check_refuted(self, records);
         check_storages(self, records);
-        check_instance_storages(self);
+        check_down_instances(self, records);
         msk_judge_holds(self, records);
     }
 }

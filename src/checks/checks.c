@@ -11,6 +11,7 @@ static const MskSiteKind cloud = {
     .may_rebuild_disks = true,
     .noauth_remedy =
         "set [DEFAULT] auth_strategy = keystone, or let only the hosts' own network reach the API",
+    .start_command = "openstack server start",
     .segment_remedy = "openstack segment update --is_enabled True SEGMENT",
     .no_fence_device = MSK_FINDING_WARNING,
     .no_fence_device_risk =
@@ -22,6 +23,7 @@ static const MskSiteKind kvm_hosts = {
     .may_serve_locally = true,
     .noauth_remedy = "run an API on each host with [DEFAULT] masakari_api_listen = 127.0.0.1, or "
                      "let only the hosts reach it",
+    .start_command = "masakari-manage instance start",
     .segment_remedy = "curl -X PUT -H 'Content-Type: application/json' -H 'OpenStack-API-Version: "
                       "instance-ha 1.2' "
                       "-d '{\"segment\": {\"enabled\": true}}' http://API:15868/v1/segments/UUID",

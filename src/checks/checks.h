@@ -103,6 +103,7 @@ typedef struct {
     bool may_serve_locally; /* each host can have an API of its own, which needs no Keystone */
     const char *noauth_remedy;
     const char *segment_remedy; /* enables one */
+    const char *start_command;  /* followed by an instance */
     bool expects_pacemaker;     /* on the engine's machine */
     MskFindingLevel no_fence_device;
     const char *no_fence_device_risk;

@@ -138,7 +138,8 @@ check_records(const Command *command, const MskRecordChange *change, GError **er
             "changed. Repair the storage, or run 'masakari-manage host fence %s'",
             work->host, work->host);
     }
-    if (change->instance != NULL && change->instance->state != MSK_AT_REST) {
+    if (change->instance != NULL && change->instance->state != MSK_AT_REST &&
+        change->instance->state != MSK_DOWN_UNDECIDED) {
         return refuse(error,
                       "the instance is down, and the engine is recovering it; nothing was changed. "
                       "To end that, run: masakari-manage instance give-up %s",

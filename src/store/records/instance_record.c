@@ -133,7 +133,9 @@ msk_down_describe(const MskInstanceRecord *self)
         [MSK_DOWN_STORAGE_FAILED] = ("its storage has failed; it is resumed or restarted when the "
                                      "storage works again"),
         [MSK_DOWN_WAITING] = "it waits for its turn",
-        [MSK_DOWN_UNDECIDED] = "it is not known whether it has crashed or was shut down",
+        [MSK_DOWN_UNDECIDED] =
+            ("it is not known whether it has crashed or was shut down; start it, "
+             "or leave it off with 'masakari-manage instance give-up'"),
         [MSK_DOWN_RECOVERING] = "it is being recovered",
         [MSK_AT_REST] = "it needs no recovery",
     };
