@@ -70,6 +70,8 @@ MskShouldRun
 msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
 {
     static const MskInstanceRecord nothing_known = {.state = MSK_AT_REST};
+    static const MskShouldRun undecided = {
+        MSK_SHOULD_UNDECIDED, "it is not known whether it has crashed or was shut down"};
 
     record = record != NULL ? record : &nothing_known;
     if (facts->wish == MSK_WISH_DELETED) {
@@ -81,8 +83,11 @@ msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
     if (is_given_up(record, facts)) {
         return (MskShouldRun){MSK_SHOULD_STAY_OFF, "an operator has given it up"};
     }
+    /* The engine leaves an undecided instance off when it evacuates it, which decides nothing. */
     if (facts->is_interrupted) {
-        return (MskShouldRun){MSK_SHOULD_RUN, "Nova has stopped it, and failed to start it again"};
+        return record->state == MSK_DOWN_UNDECIDED
+                   ? undecided
+                   : (MskShouldRun){MSK_SHOULD_RUN, "Nova has stopped it without its owner's wish"};
     }
     MskRunState end = find_last_end(record, facts);
 
@@ -97,8 +102,7 @@ msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
     /* It ended while its monitor was not running, and libvirtd has been restarted since. */
     if (end == MSK_RUN_VANISHED ||
         (record->state == MSK_DOWN_UNDECIDED && facts->shown == MSK_RUN_UNKNOWN)) {
-        return (MskShouldRun){MSK_SHOULD_UNDECIDED,
-                              "it is not known whether it has crashed or was shut down"};
+        return undecided;
     }
     if (record->state != MSK_AT_REST || facts->shown == MSK_RUN_CRASHED) {
         return (MskShouldRun){MSK_SHOULD_RUN, "it has failed, and nobody has stopped it since"};

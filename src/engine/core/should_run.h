@@ -17,8 +17,8 @@ typedef struct {
     MskRunState shown;
     /* When Nova last gave it a new QEMU process, by Nova's action log; 0 without Nova. */
     MskWallTime started_at;
-    /* Nova has ended its process for a reboot or a rebuild, and that has failed or is still open.
-     */
+    /* Nova has ended its process at the engine's request, or for a reboot or a rebuild that has
+     * failed or is still open. */
     bool is_interrupted;
 } MskBackendFacts;
 

@@ -34,6 +34,10 @@ test_situations(void)
         {"or destroys it with virsh", {CRASHED(7), RUN(7, CRASHED)}, {SHOWN(STOPPED)}, NO},
         {"a later run ends unseen", {CRASHED(7), RUN(8, VANISHED)}, {0}, UNDECIDED},
         {"but libvirt knows how", {CRASHED(7), RUN(8, VANISHED)}, {SHOWN(CRASHED)}, YES},
+        {"an undecided one is evacuated",
+         {.state = MSK_DOWN_UNDECIDED, RUN(7, STOPPED)},
+         {.is_interrupted = true},
+         UNDECIDED},
 
         {"the engine stops it", {CRASHED(7), RUN(7, STOPPED), OWN_STOP(REQUESTED, 7)}, {0}, YES},
         {"the next run is stopped", {CRASHED(7), RUN(8, STOPPED), OWN_STOP(REQUESTED, 7)}, {0}, NO},

@@ -78,6 +78,12 @@ msk_server_is_being_rebuilt(const MskServer *server)
     return has_task_prefix(server, "rebuild");
 }
 
+bool
+msk_server_is_being_resized(const MskServer *server)
+{
+    return server->vm_state == MSK_VM_RESIZED || has_task_prefix(server, "resize");
+}
+
 /* During a snapshot, and until a resize is confirmed, only the power state shows that it is off. */
 bool
 msk_server_is_shown_running(const MskServer *server)

@@ -98,6 +98,8 @@ bool msk_server_is_halted(const MskServer *server);
 bool msk_server_is_being_deleted(const MskServer *server);
 /** msk_server_is_being_rebuilt: an evacuation looks like this, and so does its owner's rebuild. */
 bool msk_server_is_being_rebuilt(const MskServer *server);
+/** msk_server_is_being_resized: or cold-migrated, until that is confirmed. */
+bool msk_server_is_being_resized(const MskServer *server);
 /** msk_server_is_shown_running: whether it runs or is being started, by Nova's record alone. */
 bool msk_server_is_shown_running(const MskServer *server);
 

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/core/permit.h"
+#include "engine/nova/instance_actions.h"
 #include "engine/nova/nova_facts.h"
 
 #define LOG_NAME "masakari.engine.manager"
@@ -37,7 +38,8 @@ stop_if_started(const MskJob *job, const char *source, const MskMoveRow *row, GE
         return false;
     }
     /* Its owner may have started it since, and another recovery may have evacuated it again. */
-    if (msk_nova_own_request(&from) == NULL || from.stored.wish == MSK_WISH_RUNNING) {
+    if (!msk_action_does(msk_nova_own_request(&from), MSK_ACTION_EVACUATES | MSK_ACTION_STOPS) ||
+        (from.stored.wish == MSK_WISH_RUNNING && !msk_move_is_against_owner(row))) {
         return true;
     }
     const MskAct stop = {.kind = MSK_ACT_STOP, .purpose = MSK_FOR_CLEANUP, .instance_uuid = uuid};

@@ -11,6 +11,7 @@
 #include "engine/nova/nova_state.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/instance_records.h"
+#include "store/tables/host_rows.h"
 
 #define LOG_NAME "masakari.engine.manager"
 #include "base/log.h"
@@ -36,33 +37,40 @@ put_off(const MskServer *server, GError **error)
     return false;
 }
 
-/* The state that Nova would show without the late target, for a server that does not run. With that
- * task Nova has noticed nothing more, so the monitor's notifications tell the rest.
- * @records: (element-type MskInstanceRecord) Returns: OTHER if it is not to be changed now. */
+/* The state that Nova would show without the late target, for a server that does not run. If its
+ * crash is not known yet, a stop would pass for its owner's, so it becomes active, and nova-compute
+ * finds it off by itself. Returns: OTHER if it is not to be changed now. */
 static MskVmState
-find_former_state(MskNovaSources *from, const GPtrArray *records)
+find_former_state(const MskNovaSources *from)
 {
     MskPowerState power = from->server->power_state;
-    bool is_stopped = power == MSK_POWER_OFF;
+    MskBackendFacts facts = msk_nova_facts(from);
 
-    for (unsigned i = 0; i < records->len; i++) {
-        from->record = g_ptr_array_index(records, i);
-        MskBackendFacts facts = msk_nova_facts(from);
+    facts.shown = MSK_RUN_RUNNING;
+    bool should_run = msk_should_run(from->record, &facts).verdict == MSK_SHOULD_RUN;
 
-        facts.shown = power == MSK_POWER_OFF ? MSK_RUN_UNKNOWN : MSK_RUN_RUNNING;
-        bool should_run = msk_should_run(from->record, &facts).verdict == MSK_SHOULD_RUN;
-
-        if (should_run && from->record->state != MSK_AT_REST) {
-            /* A restart resets it by itself, and a resume needs it to be active. */
-            return from->record->need == MSK_NEED_RESUME ? MSK_VM_ACTIVE : MSK_VM_OTHER;
-        }
-        is_stopped = is_stopped || (!should_run && power == MSK_POWER_RUNNING);
+    /* A restart resets it by itself, and a resume needs it to be active. */
+    if (should_run && from->record != NULL && from->record->state != MSK_AT_REST) {
+        return from->record->need == MSK_NEED_RESUME ? MSK_VM_ACTIVE : MSK_VM_OTHER;
     }
-    if (is_stopped) {
-        return MSK_VM_STOPPED;
+    /* Its owner has paused or suspended it, which no reset can restore. */
+    if (power != MSK_POWER_RUNNING && power != MSK_POWER_OFF) {
+        return MSK_VM_OTHER;
     }
-    /* Otherwise its owner has paused or suspended it, which no reset can restore. */
-    return power == MSK_POWER_RUNNING ? MSK_VM_ACTIVE : MSK_VM_OTHER;
+    return should_run ? MSK_VM_ACTIVE : MSK_VM_STOPPED;
+}
+
+/* @ret: (out) (transfer full) NULL for a host outside the segments. */
+static bool
+read_record(MskStore *store, const MskServer *server, MskInstanceRecord **ret, GError **error)
+{
+    g_autoptr(MskHost) host = NULL;
+    MskStoreResult result = msk_store_host_get_by_name(store, server->host, &host, error);
+
+    if (result == MSK_STORE_DONE) {
+        result = msk_store_instance_record(store, host->uuid, server->uuid, ret, error);
+    }
+    return result != MSK_STORE_FAILED;
 }
 
 /* The task may belong to an operator's evacuation or an owner's rebuild that still runs. */
@@ -125,21 +133,21 @@ repair(const MskJob *job, const MskMigration *failed, GError **error)
     if (actions == NULL || may_be_task_of_user(actions, failed)) {
         return actions != NULL;
     }
-    g_autoptr(GPtrArray) records = NULL;
+    g_autoptr(MskInstanceRecord) record = NULL;
     MskNovaSources from = {.server = server, .actions = actions};
     bool is_leaving = false;
 
     if (!runs &&
         (!read_open_evacuation(compute, server, actions, &is_leaving, error) ||
          msk_store_wish(job->context->store, uuid, &from.stored, error) != MSK_STORE_DONE ||
-         msk_store_records_of_instance(job->context->store, uuid, &records, error) !=
-             MSK_STORE_DONE)) {
+         !read_record(job->context->store, server, &record, error))) {
         return false;
     }
     if (is_leaving) {
         return true; /* the recovery of its host follows that evacuation */
     }
-    MskVmState state = runs ? MSK_VM_ACTIVE : find_former_state(&from, records);
+    from.record = record;
+    MskVmState state = runs ? MSK_VM_ACTIVE : find_former_state(&from);
     const MskAct reset = {.kind = state == MSK_VM_ACTIVE ? MSK_ACT_RESET_TO_ACTIVE
                                                          : MSK_ACT_RESET_TO_ERROR,
                           .purpose = MSK_FOR_CLEANUP,

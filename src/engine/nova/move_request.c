@@ -41,9 +41,7 @@ send(const MskNovaMove *self, MskEvacuationStep step, MskComputeCall *call, GErr
                   .purpose = self->facts.source == MSK_SOURCE_OFF ? MSK_FOR_EVACUATION
                                                                   : MSK_FOR_LOST_EVACUATION,
                   .instance_uuid = self->row->instance_uuid,
-                  /* Nobody has asked for the stop of an instance that is undecided. */
-                  .wish = self->row->off_cause == MSK_OFF_UNDECIDED ? MSK_WISH_RUNNING
-                                                                    : self->row->wish,
+                  .wish = msk_move_is_against_owner(self->row) ? MSK_WISH_RUNNING : self->row->wish,
                   .until_us = self->fresh_us};
 
     if (step == MSK_STEP_LOCK) {

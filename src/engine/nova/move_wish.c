@@ -8,6 +8,7 @@
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/move_private.h"
 #include "engine/nova/nova_facts.h"
+#include "store/records/instance_records.h"
 
 /* Returns: (transfer full) (nullable) NULL if Nova stays unreachable; an empty list if its policy
  * hides the actions. */
@@ -57,11 +58,38 @@ has_error_of_evacuation(const MskServer *server, const GPtrArray *actions)
            (msk_action_does(last, MSK_ACTION_EVACUATES) && last->failed);
 }
 
-static void
-set_wish(MskMoveRow *row, MskShould should)
+/* A cold migration takes an instance that waits for its start to this host, but not its record.
+ * @ret: (out) (transfer full) Returns: false when the recovery was stopped. */
+static bool
+read_record(MskRecovery *recovery, const MskServer *server, MskInstanceRecord **ret)
 {
-    row->wish = should == MSK_SHOULD_RUN ? MSK_WISH_RUNNING : MSK_WISH_STOPPED;
-    row->off_cause = should == MSK_SHOULD_UNDECIDED ? MSK_OFF_UNDECIDED : MSK_OFF_ON_PURPOSE;
+    g_autoptr(GPtrArray) down = NULL;
+
+    if (!msk_recovery_read_instance(recovery, NULL, server->uuid, ret)) {
+        return false;
+    }
+    if (!msk_server_is_being_resized(server) || (*ret)->state != MSK_AT_REST ||
+        (*ret)->is_given_up ||
+        ((*ret)->run.state != MSK_RUN_UNKNOWN && (*ret)->run.state != MSK_RUN_MIGRATED)) {
+        return true;
+    }
+    if (MSK_RECOVERY_STORE(recovery, msk_store_down_list, NULL, &down) != MSK_STORE_DONE) {
+        return false;
+    }
+    const MskInstanceRecord *on_source = msk_down_find(down, server->uuid);
+
+    if (on_source != NULL) {
+        msk_instance_record_free(*ret);
+        *ret = msk_instance_record_copy(on_source);
+    }
+    return true;
+}
+
+static void
+set_wish(MskMoveRow *row, MskWish wish, MskOffCause off_cause)
+{
+    row->wish = wish;
+    row->off_cause = off_cause;
 }
 
 /* Most servers need no query of their actions, because their monitor agrees with Nova's record. */
@@ -75,7 +103,8 @@ is_plain(const MskNovaSources *from, bool is_shown_running)
         return should == MSK_SHOULD_RUN && from->stored.wish != MSK_WISH_STOPPED;
     }
     return should == MSK_SHOULD_STAY_OFF && from->server->vm_state == MSK_VM_STOPPED &&
-           from->move->wish != MSK_WISH_RUNNING && from->record->state == MSK_AT_REST;
+           from->move->wish != MSK_WISH_RUNNING && from->record->state == MSK_AT_REST &&
+           !from->record->is_given_up;
 }
 
 void
@@ -88,14 +117,14 @@ msk_nova_move_find_wish(MskNovaMove *self)
     bool was_running = msk_server_is_shown_running(server);
 
     if ((is_in_error(server) && row->wish == MSK_WISH_STOPPED) ||
-        !msk_recovery_read_instance(self->recovery, NULL, server->uuid, &record) ||
+        !read_record(self->recovery, server, &record) ||
         MSK_RECOVERY_STORE(self->recovery, msk_store_wish, server->uuid, &from.stored) !=
             MSK_STORE_DONE) {
         return;
     }
     from.record = record;
     if (is_plain(&from, was_running)) {
-        set_wish(row, was_running ? MSK_SHOULD_RUN : MSK_SHOULD_STAY_OFF);
+        set_wish(row, was_running ? MSK_WISH_RUNNING : MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE);
         return;
     }
     g_autoptr(GPtrArray) actions = read_actions(self);
@@ -105,8 +134,7 @@ msk_nova_move_find_wish(MskNovaMove *self)
     }
     if (is_in_error(server) && row->wish == MSK_WISH_UNKNOWN) {
         if (!has_error_of_evacuation(server, actions)) {
-            row->wish = MSK_WISH_STOPPED;
-            row->off_cause = MSK_OFF_IN_ERROR;
+            set_wish(row, MSK_WISH_STOPPED, MSK_OFF_IN_ERROR);
             return;
         }
         was_running = server->power_state != MSK_POWER_OFF;
@@ -119,5 +147,17 @@ msk_nova_move_find_wish(MskNovaMove *self)
         facts.wish = MSK_WISH_STOPPED;
     }
     facts.shown = was_running || row->wish == MSK_WISH_RUNNING ? MSK_RUN_RUNNING : MSK_RUN_UNKNOWN;
-    set_wish(row, msk_should_run(record, &facts).verdict);
+    switch (msk_should_run(record, &facts).verdict) {
+    case MSK_SHOULD_RUN:
+        set_wish(row, MSK_WISH_RUNNING, MSK_OFF_ON_PURPOSE);
+        break;
+    case MSK_SHOULD_STAY_OFF:
+        set_wish(row, MSK_WISH_STOPPED,
+                 facts.wish == MSK_WISH_RUNNING && record->is_given_up ? MSK_OFF_GIVEN_UP
+                                                                       : MSK_OFF_ON_PURPOSE);
+        break;
+    case MSK_SHOULD_UNDECIDED:
+        set_wish(row, MSK_WISH_STOPPED, MSK_OFF_UNDECIDED);
+        break;
+    }
 }

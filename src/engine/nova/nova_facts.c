@@ -108,16 +108,20 @@ find_wish(const MskNovaSources *from, const MskServerAction *last_start)
     return MSK_WISH_RUNNING;
 }
 
-/* The monitor reports it as an orderly stop when Nova ends a QEMU process to replace it. */
+/* The monitor reports it as an orderly stop when Nova ends a QEMU process: to replace it, at the
+ * engine's request, or after the evacuation of a stopped server. @own, @last_start: (nullable) */
 static bool
-is_interrupted(const MskNovaSources *from, const MskServerAction *own)
+is_interrupted(const MskNovaSources *from, const MskServerAction *own,
+               const MskServerAction *last_start)
 {
     bool is_down = from->record != NULL && from->record->state != MSK_AT_REST;
+    bool is_left_off =
+        msk_action_does(own, MSK_ACTION_STOPS) ||
+        (msk_action_does(own, MSK_ACTION_EVACUATES) && from->server->vm_state == MSK_VM_STOPPED &&
+         msk_action_time_us(last_start) < own->start_us);
 
     return msk_server_is_being_booted(from->server) ||
-           (is_down && msk_has_last_request_failed(from->actions)) ||
-           (is_down && own_stop_of(from) != MSK_OWN_STOP_NONE &&
-            msk_action_does(own, MSK_ACTION_STOPS));
+           (is_down && (is_left_off || msk_has_last_request_failed(from->actions)));
 }
 
 MskBackendFacts
@@ -131,6 +135,6 @@ msk_nova_facts(const MskNovaSources *from)
     return (MskBackendFacts){
         .wish = is_halted ? MSK_WISH_STOPPED : find_wish(from, last_start),
         .started_at = {msk_action_time_us(last_start)},
-        .is_interrupted = is_interrupted(from, own),
+        .is_interrupted = is_interrupted(from, own, last_start),
     };
 }

@@ -284,6 +284,17 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
     return ask_hypervisor(recovery, query->server, details);
 }
 
+/* Nova calls a live migration completed even if the guest was dead all along. The monitor reports
+ * the run of a guest that was taken along as migrated. */
+static bool
+is_dead_since_crash(const MskInstanceRecord *record, const GPtrArray *actions)
+{
+    return record->run.number != 0 && record->run.state == MSK_RUN_CRASHED &&
+           msk_is_failed_run_last(record) &&
+           msk_action_time_us(msk_last_action(actions, MSK_ACTION_BOOTS)) <
+               reported_us(record) - MSK_CLOCK_SKEW_US;
+}
+
 /* When nova-compute starts, it clears the task of a live migration, also of one that nova-conductor
  * is still preparing. That migration goes on, and takes along a guest that is started meanwhile.
  * The target then cannot record the server as its own, so Nova shows it on the source, where it
@@ -312,7 +323,8 @@ check_live_migrations(MskRecovery *recovery, const MskServer *server, const GPtr
         if (one->state != MSK_MIGRATION_DONE) {
             continue;
         }
-        if (!is_on_source || msk_was_placed_since(actions, one)) {
+        if (!is_on_source || msk_was_placed_since(actions, one) ||
+            is_dead_since_crash(recovery->instance, actions)) {
             return true;
         }
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,

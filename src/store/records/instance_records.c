@@ -294,14 +294,6 @@ msk_store_instance_records(MskStore *self, const char *host_uuid, GPtrArray **re
 }
 
 MskStoreResult
-msk_store_records_of_instance(MskStore *self, const char *uuid, GPtrArray **ret, GError **error)
-{
-    g_autofree char *folded = msk_store_fold_uuid(uuid);
-
-    return list(self, SELECT "d.instance_uuid = ?", folded, ret, error);
-}
-
-MskStoreResult
 msk_store_kvm_instance_records(MskStore *self, const char *uuid, GPtrArray **ret, GError **error)
 {
     g_autofree char *folded = msk_store_fold_uuid(uuid);

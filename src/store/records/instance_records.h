@@ -28,10 +28,6 @@ MskStoreResult msk_store_down_list(MskStore *self, const char *host_uuid, GPtrAr
 MskStoreResult msk_store_instance_records(MskStore *self, const char *host_uuid, GPtrArray **ret,
                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_store_records_of_instance: the same for one instance, on all hosts. No index serves that. */
-MskStoreResult msk_store_records_of_instance(MskStore *self, const char *uuid, GPtrArray **ret,
-                                             GError **error) G_GNUC_WARN_UNUSED_RESULT;
-
 /** msk_store_kvm_instance_records: the same on all plain KVM hosts, by an index. */
 MskStoreResult msk_store_kvm_instance_records(MskStore *self, const char *uuid, GPtrArray **ret,
                                               GError **error) G_GNUC_WARN_UNUSED_RESULT;

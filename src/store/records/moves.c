@@ -26,6 +26,7 @@ static const struct {
     {"stopped", MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE},
     {"left_off", MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE},
     {"error", MSK_WISH_STOPPED, MSK_OFF_IN_ERROR},
+    {"given_up", MSK_WISH_STOPPED, MSK_OFF_GIVEN_UP},
     {"undecided", MSK_WISH_STOPPED, MSK_OFF_UNDECIDED},
 };
 

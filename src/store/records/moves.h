@@ -21,6 +21,7 @@ typedef enum {
 typedef enum {
     MSK_OFF_ON_PURPOSE,
     MSK_OFF_IN_ERROR, /* Nova showed it in error, and is to do so again */
+    MSK_OFF_GIVEN_UP,
     MSK_OFF_UNDECIDED,
 } MskOffCause;
 
@@ -56,6 +57,14 @@ static inline bool
 msk_move_was_stopped(const MskMoveRow *self)
 {
     return self->wish == MSK_WISH_STOPPED && self->off_cause != MSK_OFF_IN_ERROR;
+}
+
+/** msk_move_is_against_owner: whether it leaves the instance off, although its owner has not asked
+ *  for that. */
+static inline bool
+msk_move_is_against_owner(const MskMoveRow *self)
+{
+    return self->off_cause == MSK_OFF_GIVEN_UP || self->off_cause == MSK_OFF_UNDECIDED;
 }
 
 /** msk_move_has_to_stop: whether Nova may yet start an instance that did not run. */
