@@ -75,6 +75,12 @@ check_copies(const SimServer *server)
     }
 }
 
+static bool
+is_fenced_for_silence(const SimHost *host)
+{
+    return sim_is_set(SIM_FENCE_SILENT_HOSTS) && sim_looks_frozen(host);
+}
+
 /*
  * 2. No host is fenced or evacuated after an engine could know that it is alive.
  *    Returns: (static) (nullable) how it could.
@@ -91,7 +97,8 @@ find_sign_of_life(const SimHost *host)
     if (sim_probe_justifies_fencing(host)) {
         return NULL;
     }
-    if (has_lasted(host->reported_back_us, NOTICE_US)) {
+    /* No monitor may have seen it freeze since. */
+    if (has_lasted(host->reported_back_us, NOTICE_US) && !is_fenced_for_silence(host)) {
         return "a monitor has reported that it is back";
     }
     if (has_lasted(host->answers_since_us, SIGNS_US) &&
@@ -142,7 +149,7 @@ check_act(SimAct act, const SimHost *host)
     /* A host that has never died, and that nobody has reported, is fenced only if it is frozen. */
     if (act <= SIM_ACT_EVACUATE && sim_is_set(SIM_CHECK_DEVICES) && host->n_deaths == 0 &&
         host->reported_gone_us == 0 && !sim_probe_justifies_fencing(host) &&
-        !(sim_is_set(SIM_FENCE_SILENT_HOSTS) && sim_looks_frozen(host))) {
+        !is_fenced_for_silence(host)) {
         reason = "no monitor has reported it, and its silence does not justify that";
     }
     for (size_t i = 0; i < G_N_ELEMENTS(holds); i++) {

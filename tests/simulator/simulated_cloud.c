@@ -2002,7 +2002,7 @@ sim_snapshot(SimServer *server)
     sim_log("its owner takes a snapshot of %s", server->uuid);
     record(server, "createImage", true, false);
     server->task_state = "image_pending_upload";
-    server->is_off = server->copies == 0;
+    server->is_off = can_work(server->host) ? server->copies == 0 : server->is_off;
     begin_job(server, snapshot_later, (Job){0});
 }
 

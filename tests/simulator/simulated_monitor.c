@@ -28,6 +28,7 @@ typedef struct {
     bool has_missed_events;
     bool has_missed_boot;
     bool is_host_stopping;
+    bool knows_of_shutdown; /* its saved state stays as it is from then on */
 } Monitor;
 
 typedef struct {
@@ -121,7 +122,7 @@ step_at(SimServer *server, const SimHost *host, MskLifeInput input, int64_t at_u
     const MskRun *run = &domain->life.run;
 
     domain->since_us = (output.actions & MSK_LIFE_DO_WATCH) != 0 ? at_us : domain->since_us;
-    domain->saved = self->is_host_stopping ? domain->saved : domain->life;
+    domain->saved = self->knows_of_shutdown ? domain->saved : domain->life;
     if (output.report != NULL && is_reported(output.report->vir_domain_event)) {
         sim_spool_report((SimReport){server, host, output.report->event,
                                      output.report->vir_domain_event, run->number,
@@ -203,6 +204,12 @@ catch_up(const SimHost *host)
         step(&cloud.servers[i], host, (MskLifeInput){.kind = MSK_LIFE_HOST_BOOTED});
     }
     self->has_missed_boot = false;
+    if (self->is_host_stopping && !self->knows_of_shutdown) {
+        self->knows_of_shutdown = true;
+        for (unsigned i = 0; i < cloud.n_servers; i++) {
+            step(&cloud.servers[i], host, (MskLifeInput){.kind = MSK_LIFE_HOST_STOPPING});
+        }
+    }
     for (unsigned i = 0; self->has_missed_events && !host->libvirtd_down && i < cloud.n_servers;
          i++) {
         list_domain(&cloud.servers[i], host, sim_now_us());
@@ -333,24 +340,17 @@ sim_monitor_host_booted(const SimHost *host)
         if ((server->ran_on & bit(host)) != 0) {
             server->is_boot_unreported = server->host == host;
         }
+        /* The monitor has not run since that process was started. */
+        if (server->lost_with == host && !cloud.is_libvirt && self->has_missed_events &&
+            self->domains[i].saved.run.domain_id != self->domains[i].id) {
+            sim_excuse_by_limit(server, SIM_EXEMPT_BOOT_WITHOUT_MONITOR);
+        }
         server->ran_on &= ~bit(host);
     }
     self->last_id = 0;
-    self->is_host_stopping = false;
+    self->is_host_stopping = self->knows_of_shutdown = false;
     self->has_missed_boot = true;
     catch_up(host);
-}
-
-static void
-announce_shutdown(const SimHost *host)
-{
-    Monitor *self = monitor_of(host);
-
-    sim_announce_shutdown(host);
-    self->is_host_stopping = is_running(host);
-    for (unsigned i = 0; self->is_host_stopping && i < cloud.n_servers; i++) {
-        step(&cloud.servers[i], host, (MskLifeInput){.kind = MSK_LIFE_HOST_STOPPING});
-    }
 }
 
 void
@@ -359,7 +359,9 @@ sim_host_shut_down(SimHost *host)
     unsigned n_deaths = host->n_deaths;
 
     sim_log("%s shuts down", host->name);
-    announce_shutdown(host);
+    sim_announce_shutdown(host);
+    monitor_of(host)->is_host_stopping = true;
+    catch_up(host);
     note_losses(host);
     sim_sleep(SECOND);
     for (unsigned i = 0; i < cloud.n_servers; i++) {

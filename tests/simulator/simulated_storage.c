@@ -13,7 +13,8 @@
 static void
 report(SimServer *server, const SimHost *host, const char *detail)
 {
-    sim_spool_report((SimReport){server, host, "IO_ERROR", detail, .run = sim_present_run(server, host)});
+    sim_spool_report(
+        (SimReport){server, host, "IO_ERROR", detail, .run = sim_present_run(server, host)});
 }
 
 void
@@ -168,6 +169,7 @@ sim_probe_finds(const SimHost *host, const char *health)
     sim_log("the probe of %s finds: %s", host->name, health);
     probes[host - cloud.hosts].health = health;
     probes[host - cloud.hosts].since_us = sim_now_us();
+    sim_check_in_soon(host);
 }
 
 void
