@@ -239,6 +239,7 @@ static const Kind kinds[] = {
     {"host-freezes", BOTH, host_freezes, .weight = 4, .traits = SIM_HOST_FAULT},
     {"api", BOTH, api_fails, .weight = 2, .traits = SIM_REACTION},
     {"crash", BOTH, .of_server = server_crashes, .weight = 4},
+    {"unseen-end", BOTH, .of_server = server_ends_unseen, .weight = 2, .is_third = true},
     {"hang", BOTH, .of_server = server_hangs, .weight = 2},
     {"crash-in-operation", NOVA, .of_server = server_crashes_around_operation, .weight = 5,
      .n_more = 1},

@@ -113,6 +113,7 @@ void api_fails(SimHost *host);
 void stop_guest(SimServer *server);
 
 void server_crashes(SimServer *server);
+void server_ends_unseen(SimServer *server);
 void server_hangs(SimServer *server);
 void server_crashes_around_operation(SimServer *server);
 void wrong_host_reports(SimHost *host);

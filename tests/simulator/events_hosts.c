@@ -90,7 +90,7 @@ static bool
 is_change_unreported(const SimServer *server, const SimHost *host)
 {
     if (sim_has_runs()) {
-        return server->unseen_us != 0 && !msk_run_list_is_acknowledged(sim_monitor_runs(host));
+        return server->unseen_us != 0 && !sim_monitor_has_reported_all(host);
     }
     bool is_crash_unreported = server->crashed_on != NULL && server->copies == 0 &&
                                server->lost_with == NULL && server->reported_life != server->life;
@@ -110,7 +110,7 @@ lose_knowledge(const SimHost *host)
         if (server->host != host) {
             continue;
         }
-        if (sim_has_runs() && !msk_run_list_is_acknowledged(sim_monitor_runs(host))) {
+        if (sim_has_runs() && !sim_monitor_has_reported_all(host)) {
             sim_leave_second_grade(server, "its host dies before the monitor has checked in");
         }
         if (server->wish == SIM_WISH_ON && is_change_unreported(server, host)) {

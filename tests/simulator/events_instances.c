@@ -5,6 +5,7 @@
 #include "events.h"
 #include "properties.h"
 #include "simulated_libvirt.h"
+#include "simulated_monitor.h"
 #include "simulated_spool.h"
 #include "simulated_storage.h"
 #include "simulation.h"
@@ -160,7 +161,28 @@ owner_stops(SimServer *server)
     (cloud.is_libvirt ? stop_guest : sim_stop)(server);
 }
 
-/* No monitor reports that. */
+/* While its monitor is dead, and libvirtd forgets the reason before the monitor is back. */
+void
+server_ends_unseen(SimServer *server)
+{
+    SimHost *host = server->host;
+
+    if (!sim_has_runs() || host->monitor_dead || host->libvirtd_down || host->off) {
+        return;
+    }
+    sim_log("the monitor of %s dies", host->name);
+    host->monitor_dead = true;
+    (chance(0.5) ? crash : cloud.is_libvirt ? stop_guest : guest_powers_off)(server);
+    libvirtd_restarts(host);
+    sim_forget_ends(host);
+    sim_log("the monitor of %s runs again", host->name);
+    host->monitor_dead = false;
+    if (chance(0.5)) {
+        sim_start_event(SIM_HOST_FAULT, host, seconds(60));
+    }
+}
+
+/* No monitor posts a notification of that. */
 void
 owner_saves(SimServer *server)
 {

@@ -14,11 +14,11 @@
 #define EARLIER_RUN 1
 
 typedef struct {
-    int id;              /* libvirt's, of its present or last process */
-    MskStopped end;      /* of its last process */
-    int64_t since_us;    /* when the monitor saw that one begin */
-    MskDomainLife life;  /* in the monitor's memory */
-    MskDomainLife saved; /* on its disk */
+    int id;               /* libvirt's, of its present or last process */
+    MskShutoffReason end; /* of its last process */
+    int64_t since_us;     /* when the monitor saw that one begin */
+    MskDomainLife life;   /* in the monitor's memory */
+    MskDomainLife saved;  /* on its disk */
 } Domain;
 
 typedef struct {
@@ -96,6 +96,21 @@ sim_monitor_runs(const SimHost *host)
     return monitor_of(host)->runs;
 }
 
+bool
+sim_monitor_has_reported_all(const SimHost *host)
+{
+    return !monitor_of(host)->has_missed_events &&
+           msk_run_list_is_acknowledged(monitor_of(host)->runs);
+}
+
+void
+sim_forget_ends(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        monitor_of(host)->domains[i].end = MSK_SHUTOFF_UNKNOWN;
+    }
+}
+
 /* ---- the state machine ------------------------------------------------------------------- */
 
 /* Unless the monitors report by themselves, a scenario says when a crash is reported, and on plain
@@ -169,15 +184,9 @@ send_event(SimServer *server, const SimHost *host, MskLifecycle type, int detail
     }
 }
 
-/* If libvirtd has forgotten the reason of an end, the monitor finds it in the domain's log. */
 static void
 list_domain(SimServer *server, const SimHost *host, int64_t at_us)
 {
-    static const MskShutoffReason reasons[] = {[MSK_STOPPED_SHUTDOWN] = MSK_SHUTOFF_SHUTDOWN,
-                                               [MSK_STOPPED_DESTROYED] = MSK_SHUTOFF_DESTROYED,
-                                               [MSK_STOPPED_MIGRATED] = MSK_SHUTOFF_MIGRATED,
-                                               [MSK_STOPPED_SAVED] = MSK_SHUTOFF_SAVED,
-                                               [MSK_STOPPED_FAILED] = MSK_SHUTOFF_CRASHED};
     const Domain *domain = domain_of(server, host);
 
     step_at(server, host,
@@ -185,7 +194,7 @@ list_domain(SimServer *server, const SimHost *host, int64_t at_us)
                 ? (MskLifeInput){.kind = MSK_LIFE_LISTED_ACTIVE,
                                  .domain_id = domain->id,
                                  .new_process = domain->id != domain->life.run.domain_id}
-                : (MskLifeInput){.kind = MSK_LIFE_LISTED_DOWN, .reason = reasons[domain->end]},
+                : (MskLifeInput){.kind = MSK_LIFE_LISTED_DOWN, .reason = domain->end},
             at_us);
 }
 
@@ -261,6 +270,11 @@ sim_start_process(SimServer *server, const SimHost *host)
 void
 sim_end_process(SimServer *server, const SimHost *host, MskStopped how)
 {
+    static const MskShutoffReason reasons[] = {[MSK_STOPPED_SHUTDOWN] = MSK_SHUTOFF_SHUTDOWN,
+                                               [MSK_STOPPED_DESTROYED] = MSK_SHUTOFF_DESTROYED,
+                                               [MSK_STOPPED_MIGRATED] = MSK_SHUTOFF_MIGRATED,
+                                               [MSK_STOPPED_SAVED] = MSK_SHUTOFF_SAVED,
+                                               [MSK_STOPPED_FAILED] = MSK_SHUTOFF_CRASHED};
     const MskProcessEnd end = {.known = true,
                                .wait_status = how == MSK_STOPPED_FAILED ? SIGKILL : 0};
     Domain *domain = domain_of(server, host);
@@ -270,7 +284,7 @@ sim_end_process(SimServer *server, const SimHost *host, MskStopped how)
     }
     catch_up(host);
     server->copies &= ~bit(host);
-    domain->end = how;
+    domain->end = reasons[how];
     if (is_running(host) && domain->life.run.domain_id == domain->id) {
         step(server, host, (MskLifeInput){.kind = MSK_LIFE_PROCESS_ENDED, .end = end});
         step(server, host, (MskLifeInput){.kind = MSK_LIFE_GRACE_OVER, .end = end});

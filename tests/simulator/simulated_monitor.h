@@ -35,6 +35,11 @@ int64_t sim_find_ended_run(const SimServer *server, const SimHost *host, MskRunS
 /** sim_monitor_runs: Returns: (transfer none) */
 MskRunList *sim_monitor_runs(const SimHost *host);
 
+/** sim_monitor_has_reported_all: whether the API has each run of @host as it is now. */
+bool sim_monitor_has_reported_all(const SimHost *host);
+/** sim_forget_ends: libvirtd was restarted, and the monitor cannot read the logs of the domains. */
+void sim_forget_ends(const SimHost *host);
+
 /** sim_monitor_host_goes_down: it loses its power, and its processes end unseen. */
 void sim_monitor_host_goes_down(const SimHost *host);
 /** sim_monitor_host_booted: before anything is started there. */

@@ -277,6 +277,9 @@ happen_to_host(SimHost *host, const char *what)
         sim_host_shut_down(host);
     } else if (strcmp(what, "libvirtd-restarted") == 0) {
         sim_libvirt_restart(host);
+    } else if (strcmp(what, "forgets-ends") == 0) {
+        sim_libvirt_restart(host);
+        sim_forget_ends(host);
     } else if (strcmp(what, "libvirtd-dies") == 0 || strcmp(what, "libvirtd-starts") == 0) {
         host->libvirtd_down = strcmp(what, "libvirtd-dies") == 0;
     } else if (strcmp(what, "fills") == 0 || strcmp(what, "empties") == 0) {
