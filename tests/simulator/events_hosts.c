@@ -8,6 +8,7 @@
 #include "simulated_cluster.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
+#include "simulated_spool.h"
 #include "simulated_storage.h"
 #include "simulation.h"
 
@@ -84,20 +85,22 @@ sim_give_up_servers(const SimHost *host, SimExemption decision)
     }
 }
 
-/* Whether nothing outside @host can tell that the server should run. Without runs, that includes a
- * crash or a boot after which Nova or libvirt only show it as off. */
+/* Whether nothing outside @host can tell that the server should run: Nova or libvirt have shown it
+ * as off or not at all, and its monitor has not said otherwise. */
 static bool
 is_change_unreported(const SimServer *server, const SimHost *host)
 {
+    bool is_shown_off = server->is_off || server->vm_state == MSK_VM_ERROR;
+
     if (sim_has_runs()) {
-        return server->unseen_us != 0 && !sim_monitor_has_reported_all(host);
+        return !sim_is_run_reported(server, host) && (server->unseen_us != 0 || is_shown_off);
     }
     bool is_crash_unreported = server->crashed_on != NULL && server->copies == 0 &&
                                server->lost_with == NULL && server->reported_life != server->life;
 
     return server->unseen_us != 0 ||
-           ((is_crash_unreported || server->is_boot_unreported) &&
-            (cloud.is_libvirt || server->is_off || server->vm_state == MSK_VM_ERROR));
+           ((is_crash_unreported || server->is_boot_unreported || sim_spool_has(server, host)) &&
+            (cloud.is_libvirt || is_shown_off));
 }
 
 /* What no engine can learn any more once the host has lost its power. */

@@ -489,7 +489,9 @@ operator_removes_host(SimHost *host)
 {
     g_autoptr(MskHost) row = sim_host_row(host->name);
 
-    if (row == NULL || host->reserved || !sim_remove_host(host, row)) {
+    if (row == NULL || host->reserved ||
+        sim_exempt_if(host->has_wrong_device, SIM_EXEMPT_UNCHECKED_DEVICE) ||
+        !sim_remove_host(host, row)) {
         return;
     }
     host->was_cancelled = host->was_cleared = true;

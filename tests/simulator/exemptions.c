@@ -12,6 +12,7 @@ static const char *const names[SIM_N_EXEMPTIONS] = {
     [SIM_EXEMPT_STOP_WITHDRAWN] = "stop-withdrawn",
     [SIM_EXEMPT_REQUEST_FAILED] = "request-failed",
     [SIM_EXEMPT_SILENT_LIVING_HOST] = "silent-living-host",
+    [SIM_EXEMPT_UNCHECKED_DEVICE] = "unchecked-device",
     [SIM_EXEMPT_UNREPORTED_BOOT] = "unreported-boot",
     [SIM_EXEMPT_RACE_WITH_OPERATOR] = "race-with-operator",
     [SIM_EXEMPT_START_ON_UNREACHABLE_HOST] = "start-on-unreachable-host",

@@ -55,8 +55,8 @@ check_request(SimServer *server, const char *what)
         return;
     }
     if (is_healthy && strcmp(what, "start") != 0 && strcmp(what, "mark as active") != 0) {
-        sim_fail_in(sim_grade(server), "request to %s %s, which runs on %s", what, server->uuid,
-                    server->host->name);
+        sim_fail_in(strcmp(what, "evacuate") == 0 ? SIM_GRADE_FIRST : sim_grade(server),
+                    "request to %s %s, which runs on %s", what, server->uuid, server->host->name);
     }
 }
 

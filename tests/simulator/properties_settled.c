@@ -291,8 +291,13 @@ find_false_gauge(const GPtrArray *hosts, const GPtrArray *instances)
 
         n_with_record += (unsigned) sum_of(text, series);
     }
-    if (n_with_record != instances->len) {
-        return g_strdup_printf("the gauge masakari_instances_down is not %u", instances->len);
+    unsigned n_down = 0;
+
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        n_down += msk_down_find(instances, cloud.servers[i].uuid) != NULL ? 1 : 0;
+    }
+    if (n_with_record != n_down) {
+        return g_strdup_printf("the gauge masakari_instances_down is not %u", n_down);
     }
     return sum_of(text, "masakari_recovery_paused_seconds ") > 0
                ? g_strdup("the gauge masakari_recovery_paused_seconds shows a pause")

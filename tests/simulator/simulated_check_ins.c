@@ -6,7 +6,7 @@
 #include "simulation.h"
 #include "store/records/monitors.h"
 
-#define RETRY_US (5 * SECOND)
+#define RETRY_US  (5 * SECOND)
 #define CHANGE_US (3 * SECOND / 10) /* the monitor collects its changes for so long */
 /* The last check-in can be 15 s older than the silence. */
 #define FROZEN_US (45 * SECOND)
@@ -18,7 +18,7 @@ static struct {
     int64_t silent_since_us;
     int64_t frozen_until_us;
     int64_t counter;
-    bool has_changed; /* and check_in_change() is about to run */
+    bool has_changed;              /* and check_in_change() is about to run */
     unsigned n_deaths_at_shutdown; /* + 1; 0 if it has announced none */
 } hosts[SIM_MAX_HOSTS];
 
@@ -48,11 +48,11 @@ check_in(const SimHost *host)
     self->counter = OF(host)->counter;
     self->clock.wall_us = sim_host_time_us(host, sim_now_us());
     self->storage = sim_storage_report(host);
-    msk_run_list_describe(sim_monitor_runs(host), self);
+    sim_monitor_describe(host, self);
     g_assert_cmpint(msk_store_check_in(sim_store(), self, NULL, &answer, NULL), ==, MSK_STORE_DONE);
     if (answer.host_name != NULL) {
         sim_note_storage_report(host);
-        OF(host)->counter += msk_run_list_acknowledge(sim_monitor_runs(host), self) ? 1 : 0;
+        OF(host)->counter += sim_monitor_acknowledge(host, self) ? 1 : 0;
     }
     return true;
 }

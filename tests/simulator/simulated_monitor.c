@@ -15,6 +15,7 @@
 
 typedef struct {
     int id;               /* libvirt's, of its present or last process */
+    bool is_reported;     /* that process, in a check-in */
     MskShutoffReason end; /* of its last process */
     int64_t since_us;     /* when the monitor saw that one begin */
     MskDomainLife life;   /* in the monitor's memory */
@@ -90,10 +91,28 @@ sim_find_ended_run(const SimServer *server, const SimHost *host, MskRunState end
     return EARLIER_RUN;
 }
 
-MskRunList *
-sim_monitor_runs(const SimHost *host)
+void
+sim_monitor_describe(const SimHost *host, MskCheckIn *check_in)
 {
-    return monitor_of(host)->runs;
+    msk_run_list_describe(monitor_of(host)->runs, check_in);
+}
+
+bool
+sim_monitor_acknowledge(const SimHost *host, const MskCheckIn *check_in)
+{
+    for (unsigned i = 0; i < check_in->runs->len; i++) {
+        const MskReportedRun *one = &g_array_index(check_in->runs, MskReportedRun, i);
+        Domain *domain = domain_of(sim_find_server(one->uuid), host);
+
+        domain->is_reported = domain->is_reported || one->run.domain_id == domain->id;
+    }
+    return msk_run_list_acknowledge(monitor_of(host)->runs, check_in);
+}
+
+bool
+sim_is_run_reported(const SimServer *server, const SimHost *host)
+{
+    return domain_of(server, host)->is_reported;
 }
 
 bool
@@ -257,6 +276,7 @@ add_process(SimServer *server, const SimHost *host, int detail)
     catch_up(host);
     server->copies |= bit(host);
     domain_of(server, host)->id = ++monitor_of(host)->last_id;
+    domain_of(server, host)->is_reported = false;
     send_event(server, host, MSK_LIFECYCLE_STARTED, detail);
 }
 

@@ -32,8 +32,11 @@ int64_t sim_present_run(const SimServer *server, const SimHost *host);
  *  there is none, that of a run before the simulation. */
 int64_t sim_find_ended_run(const SimServer *server, const SimHost *host, MskRunState end,
                            int64_t at_us);
-/** sim_monitor_runs: Returns: (transfer none) */
-MskRunList *sim_monitor_runs(const SimHost *host);
+void sim_monitor_describe(const SimHost *host, MskCheckIn *check_in);
+/** sim_monitor_acknowledge: the API has stored it. Returns: whether the next one will differ. */
+bool sim_monitor_acknowledge(const SimHost *host, const MskCheckIn *check_in);
+/** sim_is_run_reported: whether a check-in has had its present or last process on @host. */
+bool sim_is_run_reported(const SimServer *server, const SimHost *host);
 
 /** sim_monitor_has_reported_all: whether the API has each run of @host as it is now. */
 bool sim_monitor_has_reported_all(const SimHost *host);

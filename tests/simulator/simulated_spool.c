@@ -199,6 +199,17 @@ sim_spool_hang(SimServer *server, const SimHost *host)
                                  .domain_id = sim_domain_id(server, host)});
 }
 
+bool
+sim_spool_has(const SimServer *server, const SimHost *host)
+{
+    for (const GList *at = spools[host - cloud.hosts][0].head; at != NULL; at = at->next) {
+        if (((const SimReport *) at->data)->server == server) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- what a scenario posts --------------------------------------------------------------- */
 
 /* A scenario gives the time of an end in whole seconds. */

@@ -28,6 +28,9 @@ void sim_spool_report(SimReport report);
 /** sim_spool_hang: the guest monitor of @host has found it hanging. */
 void sim_spool_hang(SimServer *server, const SimHost *host);
 
+/** sim_spool_has: whether a notification about @server has still to leave @host. */
+bool sim_spool_has(const SimServer *server, const SimHost *host);
+
 /* ---- what a scenario posts at once ----------------------------------------------------------- */
 
 typedef enum { SIM_IS_DOWN, SIM_HANGS } SimIncident;
