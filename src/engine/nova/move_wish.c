@@ -47,8 +47,8 @@ is_in_error(const MskServer *server)
            !msk_server_is_being_booted(server);
 }
 
-/* An operator's evacuation that has failed, or a late target (see late_target.h), changes only the
- * state. The power state still shows how the server was. */
+/* An operator's evacuation that has failed, or a late target (see late_target.h), has put it in
+ * error, whatever it was before. */
 static bool
 has_error_of_evacuation(const MskServer *server, const GPtrArray *actions)
 {
@@ -56,6 +56,38 @@ has_error_of_evacuation(const MskServer *server, const GPtrArray *actions)
 
     return msk_server_is_being_rebuilt(server) ||
            (msk_action_does(last, MSK_ACTION_EVACUATES) && last->failed);
+}
+
+/* Returns: (nullable) the stop that nova-compute has logged when it found the server off, unless
+ * the server was started since. */
+static const MskServerAction *
+find_noticed_end(const GPtrArray *actions)
+{
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if (msk_action_does(action, MSK_ACTION_STOPS | MSK_ACTION_STARTS | MSK_ACTION_MIGRATES)) {
+            return action->by_user ? NULL : action;
+        }
+    }
+    return NULL;
+}
+
+/* Whether a server that Nova does not show as running did run when its host failed. */
+static bool
+ran_until_failure(const MskNovaMove *self, const MskNovaSources *from)
+{
+    const MskServerAction *end = find_noticed_end(from->actions);
+    const MskRun *run = &from->record->run;
+    MskWallTime failed_at = msk_to_wall(self->evacuation->missing_since, from->record->ahead_us);
+
+    if (end == NULL) {
+        return is_in_error(from->server) && from->server->power_state != MSK_POWER_OFF;
+    }
+    /* A host that shuts down, or is back for a moment, has Nova find its servers off. Python
+     * monitors report neither. */
+    return run->number == 0 && run->state != MSK_RUN_STOPPED &&
+           end->start_us >= failed_at.wall_us - MSK_CLOCK_SKEW_US;
 }
 
 /* A cold migration takes an instance that waits for its start to this host, but not its record.
@@ -103,8 +135,8 @@ is_plain(const MskNovaSources *from, bool is_shown_running)
         return should == MSK_SHOULD_RUN && from->stored.wish != MSK_WISH_STOPPED;
     }
     return should == MSK_SHOULD_STAY_OFF && from->server->vm_state == MSK_VM_STOPPED &&
-           from->move->wish != MSK_WISH_RUNNING && from->record->state == MSK_AT_REST &&
-           !from->record->is_given_up;
+           from->record->run.state == MSK_RUN_STOPPED && from->move->wish != MSK_WISH_RUNNING &&
+           from->record->state == MSK_AT_REST && !from->record->is_given_up;
 }
 
 void
@@ -114,7 +146,7 @@ msk_nova_move_find_wish(MskNovaMove *self)
     const MskServer *server = self->record.server;
     g_autoptr(MskInstanceRecord) record = NULL;
     MskNovaSources from = {.server = server, .move = row};
-    bool was_running = msk_server_is_shown_running(server);
+    bool is_shown_running = msk_server_is_shown_running(server);
 
     if ((is_in_error(server) && row->wish == MSK_WISH_STOPPED) ||
         !read_record(self->recovery, server, &record) ||
@@ -123,8 +155,8 @@ msk_nova_move_find_wish(MskNovaMove *self)
         return;
     }
     from.record = record;
-    if (is_plain(&from, was_running)) {
-        set_wish(row, was_running ? MSK_WISH_RUNNING : MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE);
+    if (is_plain(&from, is_shown_running)) {
+        set_wish(row, is_shown_running ? MSK_WISH_RUNNING : MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE);
         return;
     }
     g_autoptr(GPtrArray) actions = read_actions(self);
@@ -132,12 +164,10 @@ msk_nova_move_find_wish(MskNovaMove *self)
     if (actions == NULL) {
         return;
     }
-    if (is_in_error(server) && row->wish == MSK_WISH_UNKNOWN) {
-        if (!has_error_of_evacuation(server, actions)) {
-            set_wish(row, MSK_WISH_STOPPED, MSK_OFF_IN_ERROR);
-            return;
-        }
-        was_running = server->power_state != MSK_POWER_OFF;
+    if (is_in_error(server) && row->wish == MSK_WISH_UNKNOWN &&
+        !has_error_of_evacuation(server, actions)) {
+        set_wish(row, MSK_WISH_STOPPED, MSK_OFF_IN_ERROR);
+        return;
     }
     from.actions = actions;
     MskBackendFacts facts = msk_nova_facts(&from);
@@ -146,7 +176,10 @@ msk_nova_move_find_wish(MskNovaMove *self)
     if (actions->len == 0 && msk_server_is_off(server)) {
         facts.wish = MSK_WISH_STOPPED;
     }
-    facts.shown = was_running || row->wish == MSK_WISH_RUNNING ? MSK_RUN_RUNNING : MSK_RUN_UNKNOWN;
+    facts.shown =
+        is_shown_running || row->wish == MSK_WISH_RUNNING || ran_until_failure(self, &from)
+            ? MSK_RUN_RUNNING
+            : MSK_RUN_UNKNOWN;
     switch (msk_should_run(record, &facts).verdict) {
     case MSK_SHOULD_RUN:
         set_wish(row, MSK_WISH_RUNNING, MSK_OFF_ON_PURPOSE);

@@ -36,7 +36,7 @@ def test_a_half_done_recovery_is_finished_once(release, kind, label, fault):
         upgrade.check_half_done(site, kind, label, fault)
 
 
-@pytest.mark.parametrize("check", [upgrade.check_old_api,
+@pytest.mark.parametrize("check", [upgrade.check_old_api, upgrade.check_stays_off,
                                    pytest.param(upgrade.check_retry, marks=pytest.mark.full)])
 def test_an_upgrade(release, check):
     with ModelNova() as nova, Upgrade(nova, release) as site:

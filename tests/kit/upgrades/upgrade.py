@@ -176,6 +176,28 @@ def check_half_done(site: Upgrade, kind: str, label: str, fault: str) -> None:
     check_recovered(site, kind, report, guests)
 
 
+def check_stays_off(site: Upgrade) -> None:
+    """The old engine dies while Nova starts a paused instance on its target. It has stored no
+    request ID, and today's engine has to know that evacuation as its own and stop the instance."""
+    nova = site.nova
+    site.segment_of("auto", DEAD, "cmp2")
+    engine = site.engine(build=site.release)
+    guest = nova.boot(DEAD)
+    nova.owner_did(guest, "pause", vm_state="paused")
+    nova.fault("evacuate", "hang_after")
+    nova.kill_host(DEAD, ago_s=90)
+    report = site.report(DEAD)
+    wait_until(lambda: nova.evacuations(guest) == ["done"], 120, "the evacuation")
+    engine.kill()
+    nova.heal()
+    server = nova.servers[guest]
+    assert server.vm_state == "active"
+    site.convert()
+    site.engine()
+    site.end(report, ("finished",))
+    assert (server.vm_state, server.locked, nova.evacuations(guest)) == ("stopped", False, ["done"])
+
+
 def check_orderly(site: Upgrade) -> None:
     """A conversion during an evacuation: db sync refuses while the old engine runs, notifications
     wait meanwhile, and an old engine that is started afterwards does nothing."""
