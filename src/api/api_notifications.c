@@ -14,6 +14,7 @@
 #include "base/datetime.h"
 #include "store/records/notification_create.h"
 #include "store/records/progress_rows.h"
+#include "store/records/run.h"
 #include "store/tables/notification_rows.h"
 #include "store/tables/page.h"
 
@@ -167,6 +168,10 @@ msk_api_notification_create(MskApiCall *call)
         !msk_api_identify_sender(call, hostname, &host) ||
         (is_of_peer && !msk_call_check_peer(call, &host))) {
         return;
+    }
+    if (strcmp(notification->type, "VM") == 0) {
+        msk_run_add_to_payload(json_object_get(fields, "payload"),
+                               msk_http_request_header(call->http, MSK_RUN_HEADER));
     }
     msk_json_write(payload, json_object_get(fields, "payload"));
     notification->payload = g_strdup(payload->str);

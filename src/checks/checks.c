@@ -9,6 +9,7 @@
 
 static const MskSiteKind cloud = {
     .may_rebuild_disks = true,
+    .start_command = "openstack server start",
     .noauth_remedy = "set [DEFAULT] auth_strategy = keystone",
     .segment_remedy = "openstack segment update --is_enabled True SEGMENT",
     .no_fence_device = MSK_FINDING_WARNING,
@@ -18,6 +19,7 @@ static const MskSiteKind cloud = {
 
 static const MskSiteKind kvm_hosts = {
     .has_inventory = true,
+    .start_command = "masakari-manage instance start",
     .noauth_remedy = "give each host's monitors a token from 'masakari-manage token create', and "
                      "set [DEFAULT] auth_strategy = token",
     .segment_remedy = "curl -X PUT -H \"X-Auth-Token: $TOKEN\" -H 'Content-Type: application/json' "

@@ -2,13 +2,14 @@
 
 /* What happens to hosts, and what the engines can see of them. */
 
-#include "engine/settings/time_limits.h"
 #include "events.h"
 #include "facts.h"
 #include "properties.h"
 #include "simulated_cluster.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
+#include "simulated_spool.h"
+#include "simulated_storage.h"
 #include "simulation.h"
 
 #define BOOT_US (30 * SECOND) /* no host boots faster */
@@ -84,11 +85,22 @@ sim_give_up_servers(const SimHost *host, SimExemption decision)
     }
 }
 
-static void
-lose_wish(SimServer *server, SimExemption limit)
+/* Whether nothing outside @host can tell that the server should run: Nova or libvirt have shown it
+ * as off or not at all, and its monitor has not said otherwise. */
+static bool
+is_change_unreported(const SimServer *server, const SimHost *host)
 {
-    sim_forget_wish(server, limit);
-    sim_excuse_by_limit(server, limit);
+    bool is_shown_off = server->is_off || server->vm_state == MSK_VM_ERROR;
+
+    if (sim_has_runs()) {
+        return !sim_is_run_reported(server, host) && (server->unseen_us != 0 || is_shown_off);
+    }
+    bool is_crash_unreported = server->crashed_on != NULL && server->copies == 0 &&
+                               server->lost_with == NULL && server->reported_life != server->life;
+
+    return server->unseen_us != 0 ||
+           ((is_crash_unreported || server->is_boot_unreported || sim_spool_has(server, host)) &&
+            (cloud.is_libvirt || is_shown_off));
 }
 
 /* What no engine can learn any more once the host has lost its power. */
@@ -97,32 +109,19 @@ lose_knowledge(const SimHost *host)
 {
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
-        bool is_unreported =
-            (server->crashed_on == host || (server->crashed_on != NULL && server->host == host)) &&
-            server->copies == 0 && server->wish == SIM_WISH_ON && server->lost_with == NULL &&
-            server->reported_life != server->life;
-        bool is_in_spool =
-            server->host == host && server->is_boot_unreported && server->wish == SIM_WISH_ON;
-        bool is_cause_unknown =
-            cloud.is_libvirt ? is_unreported && server->forgotten_crash_us == server->crashed_us
-                             : server->is_off || server->vm_state == MSK_VM_ERROR;
 
-        if ((is_unreported || is_in_spool) && is_cause_unknown) {
-            lose_wish(server,
-                      cloud.is_libvirt ? SIM_EXEMPT_FORGOTTEN_CRASH : SIM_EXEMPT_UNREPORTED_CRASH);
+        if (server->host != host) {
+            continue;
         }
-        bool looks_like_reboot = server->stopped_us - server->booted_us < MSK_CLOCK_SKEW_US;
-
-        if (server->host == host && server->powered_itself_off &&
-            server->wish != SIM_WISH_DELETED &&
-            (!server->is_off || (looks_like_reboot && nova.clock_us != 0))) {
-            sim_forget_wish(server, SIM_EXEMPT_UNNOTICED_POWER_OFF);
+        if (sim_has_runs() && !sim_monitor_has_reported_all(host)) {
+            sim_leave_second_grade(server, "its host dies before the monitor has checked in");
         }
-        if (server->host == host && server->migrating_to != NULL && !cloud.is_libvirt) {
+        if (server->wish == SIM_WISH_ON && is_change_unreported(server, host)) {
+            sim_forget_wish(server, SIM_EXEMPT_UNREPORTED_CHANGE);
+            sim_excuse_by_limit(server, SIM_EXEMPT_UNREPORTED_CHANGE);
+        }
+        if (server->migrating_to != NULL && !cloud.is_libvirt) {
             sim_excuse_by_limit(server, SIM_EXEMPT_DEATH_DURING_MIGRATION);
-        }
-        if (server->host == host && server->unseen_us != 0) {
-            lose_wish(server, SIM_EXEMPT_UNREAD_CHANGE);
         }
     }
 }
@@ -179,7 +178,7 @@ follow_boot(SimHost *host)
     if (host == site.engine_host) {
         sim_start_fault(start_engine_later, host);
     }
-    for (unsigned i = 0; !cloud.has_monitors && i < cloud.n_servers; i++) {
+    for (unsigned i = 0; !sim_has_c_monitors() && i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 
         if ((!cloud.is_libvirt && is_down_on(server, host)) ||
@@ -251,7 +250,7 @@ react_to_evacuation(SimHost *host)
 static void
 react(SimHost *host)
 {
-    while (chance(0.35)) {
+    while (sim_may_add_event() && chance(0.35)) {
         sim_start_event(SIM_REACTION, host, seconds(chance(0.6) ? 15 : 90));
     }
     if (chance(0.5)) {
@@ -276,7 +275,7 @@ host_dies_again(SimHost *host)
     bool is_target = !cloud.is_libvirt && chance(0.3);
 
     host_dies(host);
-    if (!is_target && chance(0.5)) {
+    if (!is_target && !site.keeps_second_grade && chance(0.5)) {
         sim_start_fault(hosts_are_full, host); /* so that it keeps its servers */
     }
     if (!is_target) {
@@ -310,7 +309,7 @@ host_reboots(SimHost *host)
 void
 host_shuts_down(SimHost *host)
 {
-    if (cloud.has_monitors && !host->off && !OF(host)->is_shutting_down) {
+    if (sim_has_c_monitors() && !host->off && !OF(host)->is_shutting_down) {
         OF(host)->is_shutting_down = true;
         OF(host)->silence_us = 60 * SECOND;
         sim_host_shut_down(host);
@@ -407,13 +406,6 @@ libvirtd_restarts(SimHost *host)
     if (!host->libvirtd_down) {
         sim_log("libvirtd of %s is down", host->name);
         host->libvirtd_down = true;
-        for (unsigned i = 0; i < cloud.n_servers; i++) {
-            SimServer *server = &cloud.servers[i];
-
-            if (server->host == host && sim_now_us() - server->crashed_us < READ_US / 2) {
-                server->forgotten_crash_us = server->crashed_us;
-            }
-        }
         host->answers_since_us = cloud.is_libvirt ? 0 : host->answers_since_us;
         sim_sleep(seconds(chance(0.7) ? 20 : 150));
         host->libvirtd_down = false;

@@ -6,19 +6,10 @@
 #include "properties.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
+#include "simulated_spool.h"
+#include "simulated_storage.h"
 #include "simulation.h"
 #include "store/records/instance_records.h"
-
-SimServer *
-server_of(const SimHost *host)
-{
-    SimServer *server = any_server();
-
-    for (unsigned i = 0; i < 8 && server->host != host && server->lost_with != host; i++) {
-        server = any_server();
-    }
-    return server;
-}
 
 /* Returns: whether it awaits a restart, and with @has_stopped whether an engine has requested its
  * stop. */
@@ -38,119 +29,23 @@ is_being_restarted(const SimServer *server, bool has_stopped)
                : record->attempts.is_claimed || record->need != MSK_NEED_RESUME;
 }
 
-/* ---- reports ----------------------------------------------------------------------------- */
-
-typedef struct {
-    SimServer *server;
-    const SimHost *host;
-    SimIncident incident;
-    unsigned life;
-    int64_t happened_us;
-    int64_t clock_us; /* of its host then */
-} Report;
-
-static int64_t
-clock_of(const SimHost *host)
-{
-    return sim_machine()->clock_us + host->clock_us;
-}
-
-static bool
-is_down(const Report *report)
-{
-    const SimServer *server = report->server;
-
-    return server->host == report->host && server->life == report->life &&
-           !server->powered_itself_off &&
-           ((report->incident == SIM_HANGS && server->hangs && server->copies != 0) ||
-            (report->incident == SIM_IS_DOWN && server->copies == 0 &&
-             server->vm_state != MSK_VM_DELETED));
-}
-
-static bool
-post(const Report *report)
-{
-    g_autofree char *uuid =
-        sim_report_server(report->server, report->host, report->incident,
-                          report->happened_us + report->clock_us - clock_of(report->host));
-
-    /* Nothing can tell later whether the guest still hangs, and its monitor says so only once. */
-    if (uuid != NULL && report->incident == SIM_HANGS && report->server->hangs &&
-        report->host->holds_us[SIM_HOLD_SEGMENT] != 0) {
-        sim_excuse_by_limit(report->server, SIM_EXEMPT_HANG_IN_DISABLED_SEGMENT);
-    }
-    return uuid != NULL;
-}
-
-/* What the API refuses is reported anew for as long as the server is down. */
-static void
-send_report(void *data)
-{
-    g_autofree Report *report = data;
-    SimServer *server = report->server;
-
-    sim_sleep(seconds(1) + report_delay());
-    while (report->host->off) {
-        /* Nova takes a crash that nobody reports for a shutdown by the guest. */
-        if (!cloud.is_libvirt && server->host != report->host && server->life == report->life &&
-            server->vm_state == MSK_VM_STOPPED) {
-            sim_excuse_by_limit(server, SIM_EXEMPT_UNREPORTED_CRASH);
-        }
-        sim_sleep(SECOND); /* its monitor is on that host */
-    }
-    bool is_accepted = post(report);
-
-    for (int64_t pause_us = SECOND; !is_accepted && is_down(report);
-         pause_us = MIN(2 * pause_us, 15 * SECOND)) {
-        sim_sleep(pause_us);
-        /* The monitor keeps the time of a crash. A new one is harder, but would undo a stop. */
-        if (!cloud.is_libvirt || server->wish != SIM_WISH_OFF) {
-            report->happened_us = sim_now_us();
-            report->clock_us = clock_of(report->host);
-        }
-        is_accepted = is_down(report) && !report->host->off && post(report);
-    }
-    /* No monitor reports a domain that has left its host. */
-    if (!is_accepted && (cloud.has_python_api || report->host->holds_us[SIM_HOLD_REMOVED] != 0) &&
-        server->host != report->host && server->life == report->life) {
-        sim_excuse_by_limit(server, SIM_EXEMPT_REFUSED_NOTIFICATION);
-    }
-}
-
-static void
-report_soon(SimServer *server, const SimHost *host, SimIncident incident)
-{
-    Report report = {server, host, incident, server->life, sim_now_us(), clock_of(host)};
-
-    for (unsigned n = site.has_duplicate_reports && chance(0.5) ? 2 : 1; n > 0; n--) {
-        sim_start_on_site(send_report, g_memdup2(&report, sizeof report));
-    }
-}
-
 /* ---- failures ---------------------------------------------------------------------------- */
 
 static void
 crash(SimServer *server)
 {
-    if (server->copies != 0 && (cloud.has_monitors || !cloud.is_libvirt)) {
-        const SimHost *host = server->host;
-
-        (cloud.is_libvirt ? sim_guest_crash : sim_crash)(server);
-        report_soon(server, host, SIM_IS_DOWN);
-    }
+    (cloud.is_libvirt ? sim_guest_crash : sim_crash)(server);
 }
 
 void
-server_crashes(SimHost *host)
+server_crashes(SimServer *server)
 {
-    crash(server_of(host));
+    crash(server);
 }
 
 void
-server_hangs(SimHost *host)
+server_hangs(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     /* Its hang could not be told from a wait for its disks. */
     bool waits_for_disks = server->paused_by_storage ||
                            (server->storage_failed_on == server->host && !server->had_io_errors) ||
@@ -160,7 +55,7 @@ server_hangs(SimHost *host)
         server->migrating_to == NULL &&
         !sim_exempt_if(waits_for_disks, SIM_EXEMPT_HANG_WITHOUT_STORAGE)) {
         (cloud.is_libvirt ? sim_guest_halt : sim_halt)(server);
-        report_soon(server, server->host, SIM_HANGS);
+        sim_spool_hang(server, server->host);
     }
 }
 
@@ -183,13 +78,11 @@ restore_storage(void *data)
 }
 
 void
-storage_fails(SimHost *host)
+storage_fails(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
-    if (!cloud.has_monitors || server->wish != SIM_WISH_ON || !sim_is_right(server) ||
+    if (!sim_has_c_monitors() || server->wish != SIM_WISH_ON || !sim_is_right(server) ||
         server->vm_state != MSK_VM_ACTIVE || server->migrating_to != NULL ||
-        server->storage_failed_on != NULL || sim_monitor_has_backlog(server->host)) {
+        server->storage_failed_on != NULL) {
         return;
     }
     if (is_being_restarted(server, false)) {
@@ -199,7 +92,7 @@ storage_fails(SimHost *host)
     bool pauses = chance(0.5);
 
     sim_storage_fail(server, pauses);
-    if (chance(0.3)) {
+    if (sim_add_event(0.3, server)) {
         sim_sleep(seconds(20));
         crash(server);
         sim_start_event(SIM_REACTION, server->host, seconds(20));
@@ -216,22 +109,19 @@ storage_fails(SimHost *host)
 
 /* The second outage comes while the recovery from the first may still wait. */
 void
-storage_flaps(SimHost *host)
+storage_flaps(SimServer *server)
 {
-    storage_fails(host);
+    storage_fails(server);
     sim_sleep(seconds(4));
-    sim_start_event(chance(0.5) ? SIM_REACTION : SIM_ANY_EVENT, host, 0);
+    sim_start_event(chance(0.5) ? SIM_REACTION : SIM_ANY_EVENT, server->host, 0);
     sim_sleep(seconds(4));
-    storage_fails(host);
+    storage_fails(server);
 }
 
 void
-guest_powers_off(SimHost *host)
+guest_powers_off(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
-    if (!sim_monitor_has_backlog(server->host) &&
-        !sim_exempt_if(server->lost_with != NULL && server->copies != 0,
+    if (!sim_exempt_if(server->lost_with != NULL && server->copies != 0,
                        SIM_EXEMPT_AMBIGUOUS_STOP)) {
         sim_shut_down(server);
     }
@@ -256,45 +146,46 @@ may_be_stopped(const SimServer *server)
                           SIM_EXEMPT_AMBIGUOUS_STOP);
 }
 
-static bool
-has_left_all_segments_unseen(const SimServer *server)
-{
-    for (unsigned i = 0; server->arrived_us != 0 && i < cloud.n_hosts; i++) {
-        if (cloud.hosts[i].died_us > server->arrived_us &&
-            cloud.hosts[i].died_us < server->arrived_us + SIM_RACE_US) {
-            return server->host->holds_us[SIM_HOLD_REMOVED] != 0;
-        }
-    }
-    return false;
-}
-
 void
 stop_guest(SimServer *server)
 {
     if (may_be_stopped(server)) {
         server->unseen_us = sim_now_us();
         sim_guest_stop(server);
-        if (has_left_all_segments_unseen(server)) {
-            sim_forget_wish(server, SIM_EXEMPT_STOP_ON_REMOVED_TARGET);
-        }
-        if (cloud.has_monitors) {
-            (void) sim_report_shutdown(server); /* the inventory sees it too */
-        }
     }
 }
 
 void
-owner_stops(SimHost *host)
+owner_stops(SimServer *server)
 {
-    (cloud.is_libvirt ? stop_guest : sim_stop)(server_of(host));
+    (cloud.is_libvirt ? stop_guest : sim_stop)(server);
 }
 
-/* No monitor reports that. */
+/* While its monitor is dead, and libvirtd forgets the reason before the monitor is back. */
 void
-owner_saves(SimHost *host)
+server_ends_unseen(SimServer *server)
 {
-    SimServer *server = server_of(host);
+    SimHost *host = server->host;
 
+    if (!sim_has_runs() || host->monitor_dead || host->libvirtd_down || host->off) {
+        return;
+    }
+    sim_log("the monitor of %s dies", host->name);
+    host->monitor_dead = true;
+    (chance(0.5) ? crash : cloud.is_libvirt ? stop_guest : guest_powers_off)(server);
+    libvirtd_restarts(host);
+    sim_forget_ends(host);
+    sim_log("the monitor of %s runs again", host->name);
+    host->monitor_dead = false;
+    if (chance(0.5)) {
+        sim_start_event(SIM_HOST_FAULT, host, seconds(60));
+    }
+}
+
+/* No monitor posts a notification of that. */
+void
+owner_saves(SimServer *server)
+{
     if (may_be_stopped(server) && sim_is_right(server) && server->storage_failed_on == NULL) {
         server->unseen_us = sim_now_us();
         sim_guest_save(server);
@@ -323,10 +214,8 @@ start_guest_on(SimServer *server, SimHost *host)
 }
 
 void
-owner_starts(SimHost *host)
+owner_starts(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     if (!cloud.is_libvirt) {
         sim_start_server(server);
     } else if (server->vm_state == MSK_VM_STOPPED) {
@@ -334,21 +223,16 @@ owner_starts(SimHost *host)
     }
 }
 
-/* Without Nova it is stopped first, as a running domain that vanishes looks migrated. */
+/* Without Nova it is destroyed, and undefined at once or a while later. */
 void
-owner_deletes(SimHost *host)
+owner_deletes(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     if (!cloud.is_libvirt) {
         sim_delete(server);
         return;
     }
     stop_guest(server);
-    while (server->unseen_us != 0 && !server->host->off) {
-        sim_exempt(SIM_EXEMPT_AMBIGUOUS_STOP);
-        sim_sleep(SECOND);
-    }
+    sim_sleep(chance(0.5) ? 0 : seconds(20));
     if (is_reachable(server->host) && server->wish == SIM_WISH_OFF) {
         server->unseen_us = sim_now_us();
         sim_guest_vanish(server);
@@ -388,19 +272,18 @@ operate(SimServer *server)
 }
 
 void
-owner_operates(SimHost *host)
+owner_operates(SimServer *server)
 {
-    operate(server_of(host));
+    operate(server);
 }
 
 /* A crash just before, during or just after an operation on the server: too rare by chance. */
 void
-server_crashes_around_operation(SimHost *host)
+server_crashes_around_operation(SimServer *server)
 {
-    SimServer *server = server_of(host);
     bool is_first = chance(0.3);
 
-    if (chance(0.3)) {
+    if (sim_add_event(0.3, NULL)) {
         sim_start_fault(libvirtd_restarts, server->host);
     }
     if (is_first) {
@@ -412,20 +295,16 @@ server_crashes_around_operation(SimHost *host)
         sim_sleep(seconds(3));
         crash(server);
     }
-    if (chance(0.2)) {
+    if (sim_add_event(0.2, server)) {
         sim_sleep(seconds(90));
-        if (!sim_monitor_has_backlog(server->host)) {
-            sim_shut_down(server);
-        }
+        sim_shut_down(server);
     }
 }
 
 /* Either host may die during it, or just afterwards. */
 void
-operator_migrates(SimHost *host)
+operator_migrates(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     migrate_anywhere(server);
     if (server->migrating_to != NULL && chance(0.5)) {
         int64_t after_us = seconds(4);
@@ -437,10 +316,8 @@ operator_migrates(SimHost *host)
 
 /* Of a server that is down. Nova wants its host to be down as well. */
 void
-operator_evacuates(SimHost *host)
+operator_evacuates(SimServer *server)
 {
-    SimServer *server = server_of(host);
-
     if (server->wish != SIM_WISH_ON || !may_start_by_hand(server)) {
         return;
     }

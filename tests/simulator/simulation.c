@@ -8,8 +8,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/datetime.h"
-#include "base/vm_events.h"
 #include "base/error.h"
 #include "engine/loop/engine.h"
 #include "engine/settings/engine_settings.h"
@@ -19,6 +17,7 @@
 #include "simulated_database.h"
 #include "simulated_libvirt.h"
 #include "simulated_monitor.h"
+#include "simulated_storage.h"
 #include "store/records/claims.h"
 #include "store/records/event_rows.h"
 #include "store/records/host_edit.h"
@@ -100,7 +99,7 @@ leave(int status, bool show_log)
 }
 
 void
-sim_fail(const char *format, ...)
+sim_fail_in(SimGrade grade, const char *format, ...)
 {
     va_list arguments;
 
@@ -108,9 +107,10 @@ sim_fail(const char *format, ...)
     g_autofree char *text = g_strdup_vprintf(format, arguments);
     va_end(arguments);
     if (output == SIM_SHOW_VERDICT) {
-        g_string_printf(history, "# %s: WRONG: %s\n", label, text);
+        g_string_printf(history, "# %s: WRONG in grade %d: %s\n", label, (int) grade, text);
     }
-    sim_log("WRONG: %s", text);
+    sim_log("WRONG in grade %d: %s", (int) grade, text);
+    sim_count_simulation(grade);
     leave(1, true);
 }
 
@@ -165,6 +165,7 @@ sim_init(void)
 
     store = sim_database_open(path);
     sim_exemptions_init();
+    sim_grades_init();
     n_calls =
         mmap(NULL, sizeof *n_calls, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     g_assert(n_calls != MAP_FAILED);
@@ -196,6 +197,7 @@ sim_run_alone(void (*simulate)(void *data), void *data, SimOutput wanted, unsign
         msk_log_set_sink(on_log, NULL);
         sim_run(&outside, simulate, data);
         *n_calls = trouble.n_calls;
+        sim_count_simulation(0);
         leave(0, output == SIM_SHOW_LOG);
     }
     g_assert_cmpint(waitpid(child, &status, 0), ==, child);
@@ -424,6 +426,7 @@ sim_begin(const char *method)
     sim_cloud_begin();
     sim_libvirt_begin();
     sim_monitor_begin();
+    sim_storage_begin();
     sim_check_ins_begin();
 }
 
@@ -702,88 +705,17 @@ bool
 sim_is_kept(MskStoreResult answer)
 {
     return answer == MSK_STORE_DONE ||
-           (cloud.is_history && !cloud.has_python_api && answer != MSK_STORE_NOT_FOUND);
+           (cloud.reports_by_itself && !cloud.has_python_api && answer != MSK_STORE_NOT_FOUND);
 }
 
-static int64_t
-monitor_time_us(const SimHost *host, int64_t happened_us)
-{
-    return g_get_real_time() + host->clock_us - (sim_now_us() - happened_us);
-}
-
-/* @payload: (transfer full) */
-static char *
-report(const SimHost *host, const char *type, char *payload, int64_t happened_us)
-{
-    char *uuid = NULL;
-
-    (void) sim_post(host, type, payload, monitor_time_us(host, happened_us), &uuid);
-    g_free(payload);
-    return uuid;
-}
-
-char *
-sim_report_server(SimServer *server, const SimHost *host, SimIncident incident, int64_t happened_us)
-{
-    server->impaired_life = incident == SIM_HANGS ? server->life : server->impaired_life;
-    char *uuid =
-        report(host, "VM",
-               g_strdup_printf("{\"event\": \"%s\", \"instance_uuid\": \"%s\", "
-                               "\"vir_domain_event\": \"STOPPED_FAILED\"}",
-                               incident == SIM_HANGS ? "QEMU_GUEST_AGENT_ERROR" : "LIFECYCLE",
-                               server->uuid),
-               happened_us);
-
-    if (uuid != NULL &&
-        (host == server->host || (host == server->crashed_on && server->copies == 0))) {
-        server->reported_life = server->life;
-    }
-    return uuid;
-}
-
-MskStoreResult
-sim_report_event(const SimServer *server, const SimHost *host, const char *event,
-                 const char *detail, int64_t happened_us)
-{
-    if (recovery_method == NULL) { /* the simulation has not begun */
-        return MSK_STORE_NOT_FOUND;
-    }
-    SimMachine *caller = sim_enter(&outside);
-    g_autofree char *started_at = g_str_equal(detail, MSK_VM_EVENT_HOST_BOOTED)
-                                      ? msk_datetime_format_rest(monitor_time_us(
-                                            host, server->ran_since_us[host - cloud.hosts]))
-                                      : NULL;
-    json_auto_t *object =
-        json_pack("{s:s, s:s, s:s, s:s*}", "event", event, "instance_uuid", server->uuid,
-                  "vir_domain_event", detail, MSK_VM_KEY_STARTED_AT, started_at);
-    g_autofree char *payload = json_dumps(object, 0);
-    MskStoreResult answer = sim_post(host, "VM", payload, monitor_time_us(host, happened_us), NULL);
-
-    (void) sim_enter(caller);
-    return answer;
-}
-
-void
-sim_report_found_end(const SimServer *server, const SimHost *host, const char *detail,
-                     int64_t started_us)
+int64_t
+sim_host_time_us(const SimHost *host, int64_t at_us)
 {
     SimMachine *caller = sim_enter(&outside);
-    g_autofree char *started_at = msk_datetime_format_rest(monitor_time_us(host, started_us));
-    g_autofree char *payload =
-        g_strdup_printf("{\"event\": \"LIFECYCLE\", \"instance_uuid\": \"%s\", "
-                        "\"vir_domain_event\": \"%s\", \"started_at\": \"%s\"}",
-                        server->uuid, detail, started_at);
+    int64_t now_us = g_get_real_time();
 
-    g_assert_true(
-        sim_is_kept(sim_post(host, "VM", payload, monitor_time_us(host, sim_now_us()), NULL)));
     (void) sim_enter(caller);
-}
-
-bool
-sim_report_shutdown(const SimServer *server)
-{
-    return sim_is_kept(
-        sim_report_event(server, server->host, "LIFECYCLE", "STOPPED_SHUTDOWN", sim_now_us()));
+    return now_us + host->clock_us - (sim_now_us() - at_us);
 }
 
 char *
@@ -814,7 +746,10 @@ sim_report_host_missed(SimHost *host)
 char *
 sim_report_process(const SimHost *host, const char *name, int64_t happened_us)
 {
-    return report(host, "PROCESS",
-                  g_strdup_printf("{\"event\": \"STOPPED\", \"process_name\": \"%s\"}", name),
-                  happened_us);
+    g_autofree char *payload =
+        g_strdup_printf("{\"event\": \"STOPPED\", \"process_name\": \"%s\"}", name);
+    char *uuid = NULL;
+
+    (void) sim_post(host, "PROCESS", payload, sim_host_time_us(host, happened_us), &uuid);
+    return uuid;
 }

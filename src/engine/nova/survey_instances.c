@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-
-/* Nova's servers as the planner's instances, with what keeps each from being evacuated. */
+#include "engine/nova/survey_instances.h"
 
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/nova/evacuation_step.h"
-#include "engine/nova/nova_move.h"
+#include "engine/nova/nova_record.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/refusals.h"
-#include "engine/nova/survey_private.h"
+#include "engine/nova/survey_queries.h"
 #include "engine/plan/instance_rules.h"
 #include "engine/settings/time_limits.h"
 
@@ -64,8 +63,7 @@ new_instance(const MskInstanceRules *rules, MskNovaRecord *record, unsigned n_fa
         .project = server->project,
         .size = (uint64_t) server->vcpus * 1024 + server->memory_mib,
         .should_run = (by_move && server->power_state != MSK_POWER_OFF) ||
-                      (msk_server_wanted(server, MSK_WANTED_UNKNOWN) == MSK_WANTED_RUNNING &&
-                       !msk_server_is_off_in_snapshot(server)),
+                      msk_server_is_shown_running(server),
         .n_setbacks = n_failed_moves / MSK_FAILURES_PER_SETBACK,
         .error = by_move                            ? MSK_IN_ERROR_BY_MOVE
                  : server->vm_state == MSK_VM_ERROR ? MSK_IN_ERROR

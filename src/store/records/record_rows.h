@@ -16,6 +16,10 @@
 
 bool msk_rows_are_equal(const MskDbValue *one, const MskDbValue *other, size_t n_values);
 
+/* The columns of an MskRun in masakari_c_runs r. */
+#define MSK_RUN_COLUMNS "r.number, r.state, r.domain_id, r.changed_at"
+MskRun msk_rows_read_run(MskDbStatement *row, int first);
+
 /** msk_rows_read_restart: of the columns phase and own_stop, from column @first on. */
 MskInstanceState msk_rows_read_restart(MskDbStatement *row, int first);
 
@@ -107,8 +111,9 @@ bool msk_store_keep_refused(MskDb *db, const char *host_uuid, const MskNotificat
 bool msk_store_keep_cancelled(MskDb *db, const MskNotification *cancelled, GError **error);
 bool msk_store_forget_refused(MskDb *db, const char *digest, GError **error);
 
-bool msk_store_write_move_state(MskDb *db, const char *vmove_uuid, MskWanted wanted, bool locked,
-                                GError **error);
+bool msk_store_write_move_state(MskDb *db, const MskMoveRow *row, GError **error);
+bool msk_store_write_wish(MskDb *db, const char *notification_uuid, const char *instance_uuid,
+                          MskWish wish, GError **error);
 bool msk_store_write_event(MskDb *db, const MskEvent *event, GError **error);
 /** msk_store_write_event_by: @actor: (nullable) without one nothing is stored.
  *  @host_uuid: (nullable) */
