@@ -17,6 +17,7 @@ from kit.services import Services
 STORE_TESTS = ["db", "list_query", "segment_rows", "host_rows", "notification_rows", "engine_rows",
                "claim_rows", "progress_rows", "queue_rows", "vmove_rows", "reserved_hosts",
                "placements", "purge", "store", "store_lost_answer", "event", "host_states",
+               "requests",
                "instance_records", "pauses", "upgrade", "evidence", "record_clock",
                "storage_reports", "monitors", "findings", "messages", "device_checks"]
 # MySQL has no clusters of Galera, whose nodes a connection could wait for.
@@ -37,7 +38,7 @@ OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, mas
               " masakari_c_stamps, masakari_c_cluster_views, masakari_c_monitors,"
               " masakari_c_checkers, masakari_c_acknowledgements, masakari_c_findings,"
               " masakari_c_tokens,"
-              " masakari_c_forecast,"
+              " masakari_c_forecast, masakari_c_requests,"
               " masakari_c_device_checks, masakari_c_announcers, masakari_c_messages")
 RECORDED = ROOT / "tests" / "data" / "schema-python.sql"
 

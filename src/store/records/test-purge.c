@@ -83,8 +83,8 @@ test_what_is_old_goes(Fixture *self, G_GNUC_UNUSED const void *data)
             "('v3', 'n1', 'i', 'x', 0, NULL), ('v4', 'gone', 'i', 'x', 0, NULL);"
             "INSERT INTO masakari_c_move_states VALUES ('v1', 'running', 0), ('v2', 'running', 0), "
             "('v3', 'running', 0);"
-            "INSERT INTO masakari_c_pauses VALUES ('s1', 1, 0, 'u'), ('s3', 1, 0, 'u'), ('', 1, 0, "
-            "'u')");
+            "INSERT INTO masakari_c_pauses (segment_uuid, since, ends_at, user_name) VALUES "
+            "('s1', 1, 0, 'u'), ('s3', 1, 0, 'u'), ('', 1, 0, 'u')");
     enter_state(self->store, NULL, "h2", MSK_HOST_DOWN);
     run_sql(self, "UPDATE masakari_c_host_states SET host_uuid = 'h1';"
                   "UPDATE hosts SET on_maintenance = 0;"

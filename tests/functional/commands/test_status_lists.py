@@ -11,7 +11,6 @@ from functional.commands.test_manage_inventory import done
 from functional.recovery.test_records import fail_for_lack_of_room
 from kit.host import wait_until
 from kit.product.doctor import doctor, one
-from kit.product.findings import check_in
 from kit.product.recovery_site import Site, site_with
 
 HOSTILE = "web; remedy: touch RAN\x1b[2J\x9b\u202e"
@@ -101,10 +100,9 @@ def test_recoveries_are_steered_by_name():
 
 
 def test_typed_names_are_quoted_in_events_and_escaped_in_errors():
-    with ModelNova() as nova, site_with(nova) as site:
-        check_in(site.services, "a;$(id)")
-        done(site.services, "monitor forget a;$(id)")
-        assert "ran: masakari-manage monitor forget 'a;$(id)'\n" in status(site, "events").stdout
+    with ModelNova() as nova, site_with(nova, host="a;`id`") as site:
+        done(site.services, "finding acknowledge host_down --host a;`id` --for 1h --reason x")
+        assert "acknowledge host_down --for 1h --host 'a;`id`' (" in status(site, "events").stdout
         assert r"host 'a\u202eb'" in status(site, "hosts", "a\u202eb").stderr
 
 

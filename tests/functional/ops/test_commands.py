@@ -19,7 +19,8 @@ from kit.host import wait_until
 from kit.pacemaker.fencing import Machine
 from kit.product.findings import check_in
 from kit.product.ops import Ops
-from kit.product.recovery_site import HOST_BACK, Site, site_with
+from kit.product.recovery_site import HOST_BACK, OurSite, Site, site_with
+from kit.services import Services
 
 REASON = "<b>it's</b> \"Zoë's\" $(turn) %s 🔥"
 VARYING = re.compile(r"[0-9a-f]{8}-[0-9a-f-]{27}|\d{4}-\d\d-\d\d[T ][\d:.]+|\w{3} +\d+ \d\d:[\d:]+")
@@ -361,3 +362,16 @@ def test_changes_of_the_inventory_and_purges_name_their_user():
             event, = events_of(site, answer["request_id"])
             assert (event["kind"], event["caller"]["user"], event["caller"]["reason"]) == (
                 kind, "ana", "tidy")
+
+
+def test_an_engine_queries_a_plain_kvm_host_for_the_api():
+    """libvirt's own driver for tests has one domain, but can neither migrate nor stop it."""
+    with OurSite(None, Services(name="control")) as site:
+        site.services.options["libvirt"] = {"host_uris": "h1:test:///default"}
+        site.segment_of("auto", "h1")
+        engine = site.engine()
+        wait_until(lambda: refusal(site, "instances/test/move")[0] != 404, 60, "the inventory", 0.3)
+        assert "test: cannot move" in refusal(site, "hosts/h1/drain")[1]
+        assert "signs of life" in refusal(site, "hosts/h1/confirm-off", confirm="h1",
+                                          failure_id=None)[1]
+        assert engine.stop() == 0
