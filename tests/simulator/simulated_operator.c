@@ -52,7 +52,8 @@ run(const char *name, Command command, const SimHost *host)
 
     g_assert_true(msk_engine_settings_load_options(config, &settings, NULL));
     msk_backends_open(&context);
-    bool done = command(&(MskOperator){.context = &context, .actor.name = USER, .say = say}, status, &error);
+    bool done = command(&(MskOperator){.context = &context, .actor.name = USER, .say = say}, status,
+                        &error);
 
     sim_log("%s %s: %s", name, host->name, done ? "done" : error->message);
     (void) g_strlcpy(refusal, done ? "" : error->message, sizeof refusal); /* enough of it */
@@ -273,7 +274,8 @@ sim_give_up(const MskInstanceRecord *record)
 {
     const MskRecoveryContext context = {.store = sim_store()};
     g_autoptr(GError) error = NULL;
-    bool done = msk_give_up_instance(&(MskOperator){.context = &context, .actor.name = USER, .say = say}, record, &error);
+    bool done = msk_give_up_instance(
+        &(MskOperator){.context = &context, .actor.name = USER, .say = say}, record, &error);
 
     sim_log("instance give-up %s: %s", record->uuid, done ? "done" : error->message);
     return done;
@@ -291,8 +293,8 @@ sim_retry(const char *notification_uuid)
 bool
 sim_cancel(const char *notification_uuid)
 {
-    bool done =
-        msk_store_cancel(sim_store(), notification_uuid, "Cancelled.", NULL, NULL) == MSK_STORE_DONE;
+    bool done = msk_store_cancel(sim_store(), notification_uuid, "Cancelled.", NULL, NULL) ==
+                MSK_STORE_DONE;
 
     sim_log("recovery cancel %s: %s", notification_uuid, done ? "done" : "refused");
     return done;
@@ -303,8 +305,9 @@ sim_pause(int64_t duration_us)
 {
     MskPause *pause = NULL;
 
-    g_assert_cmpint(msk_store_pause(sim_store(), NULL, duration_us, &(MskActor){.name = USER}, &pause, NULL), !=,
-                    MSK_STORE_FAILED);
+    g_assert_cmpint(
+        msk_store_pause(sim_store(), NULL, duration_us, &(MskActor){.name = USER}, &pause, NULL),
+        !=, MSK_STORE_FAILED);
     sim_log("the recovery is paused");
     msk_pause_free(pause);
 }
@@ -314,7 +317,8 @@ sim_resume(void)
 {
     g_autoptr(GPtrArray) ended = NULL;
 
-    g_assert_cmpint(msk_store_resume(sim_store(), NULL, &(MskActor){.name = USER}, &ended, NULL), ==, MSK_STORE_DONE);
+    g_assert_cmpint(msk_store_resume(sim_store(), NULL, &(MskActor){.name = USER}, &ended, NULL),
+                    ==, MSK_STORE_DONE);
     sim_log("the recovery is resumed");
 }
 

@@ -132,7 +132,8 @@ add_rows(World *self)
 
     self->host->reserved = true;
     ASSERT_DONE(msk_store_host_update(store, self->host, MSK_HOST_RESERVED, error));
-    ASSERT_DONE(msk_store_pause(store, self->segment, 0, &(MskActor){.name = "user"}, &pause, error));
+    ASSERT_DONE(
+        msk_store_pause(store, self->segment, 0, &(MskActor){.name = "user"}, &pause, error));
     msk_pause_free(pause);
     ASSERT_DONE(msk_store_engine_register(store, ENGINE, "a", 3600000, error));
     ASSERT_DONE(msk_store_engine_register(store, SLEEPER, "b", 3600000, error));
@@ -536,7 +537,8 @@ static MskStoreResult
 pause_all(World *self, GError **error)
 {
     MskPause *pause = NULL;
-    MskStoreResult result = msk_store_pause(self->store, NULL, 0, &(MskActor){.name = "user"}, &pause, error);
+    MskStoreResult result =
+        msk_store_pause(self->store, NULL, 0, &(MskActor){.name = "user"}, &pause, error);
 
     msk_pause_free(pause);
     return result;

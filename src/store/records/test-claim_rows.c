@@ -597,7 +597,8 @@ test_a_cancelled_row_stays_failed(void)
 
     ASSERT_DONE(save_starting(fixture.store, first, host_of(claim), error));
     ASSERT_DONE(msk_store_cancel(fixture.store, first.notification_uuid, "not now", NULL, error));
-    ASSERT_RESULT(msk_store_cancel(fixture.store, unknown, "not now", NULL, error), MSK_STORE_NOT_FOUND);
+    ASSERT_RESULT(msk_store_cancel(fixture.store, unknown, "not now", NULL, error),
+                  MSK_STORE_NOT_FOUND);
     ASSERT_DONE(msk_store_list_cancelled(fixture.store, ENGINE_A, &cancelled, error));
     g_assert_cmpuint(cancelled->len, ==, 1);
     g_assert_cmpstr(g_ptr_array_index(cancelled, 0), ==, first.notification_uuid);

@@ -36,7 +36,8 @@ begin(const World *self, const MskSegment *segment, int64_t duration_us, const c
 {
     MskPause *pause = NULL;
 
-    ASSERT_DONE(msk_store_pause(self->store, segment, duration_us, &(MskActor){.name = user}, &pause, error));
+    ASSERT_DONE(msk_store_pause(self->store, segment, duration_us, &(MskActor){.name = user},
+                                &pause, error));
     g_assert_cmpstr(pause->user, ==, user);
     msk_pause_free(pause);
 }
@@ -98,9 +99,9 @@ test_only_its_user_shortens_a_pause(World *self, G_GNUC_UNUSED const void *data)
         MskPause *pause = NULL;
 
         g_test_message("row %zu", i);
-        ASSERT_RESULT(
-            msk_store_pause(self->store, NULL, rows[i].duration_us, &(MskActor){.name = rows[i].user}, &pause, error),
-            rows[i].result);
+        ASSERT_RESULT(msk_store_pause(self->store, NULL, rows[i].duration_us,
+                                      &(MskActor){.name = rows[i].user}, &pause, error),
+                      rows[i].result);
         const MskPause *stored = pause_of(self, self->rack1);
 
         since_us = i == 0 ? pause->since_us : since_us;
