@@ -30,7 +30,7 @@ typedef struct {
     MskEngineService *service;
     MskBackgroundChecks *checks; /* (nullable) */
     MskCommandRunner *commands;
-    MskHttpServer *metrics;      /* (nullable) */
+    MskHttpServer *metrics; /* (nullable) */
 } Engine;
 
 static void

@@ -12,7 +12,8 @@
  *  Returns: (static) valid UTF-8 without control characters. */
 const char *msk_manage_user(void);
 
-/** msk_manage_actor: that user, with the ID of this run and --reason. Returns: borrows from @self. */
+/** msk_manage_actor: that user, with the ID of this run and --reason. Returns: borrows from @self.
+ */
 MskActor msk_manage_actor(MskCommandCall *self);
 
 /**

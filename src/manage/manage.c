@@ -22,8 +22,14 @@
     {                                                                                              \
         "--no-wait", "Do not wait until an engine has carried it out"                              \
     }
-#define REASON {"--reason TEXT", "Why you do this; it is stored with the event"}
-#define JSON {"--json", "Print the result as JSON"}
+#define REASON                                                                                     \
+    {                                                                                              \
+        "--reason TEXT", "Why you do this; it is stored with the event"                            \
+    }
+#define JSON                                                                                       \
+    {                                                                                              \
+        "--json", "Print the result as JSON"                                                       \
+    }
 
 static const MskCommand commands[] = {
     {.name = "db sync",
@@ -36,7 +42,9 @@ static const MskCommand commands[] = {
      .run = msk_manage_db_version},
     {.name = "db purge",
      .options = {{"--age_in_days N", "Remove what is older than N days (30)"},
-                 {"--max_rows N", "Remove at most N rows (-1: all)"}, REASON, JSON},
+                 {"--max_rows N", "Remove at most N rows (-1: all)"},
+                 REASON,
+                 JSON},
      .summary = "Remove old notifications, events and deleted rows",
      .example = "--age_in_days 90",
      .run = msk_manage_db_purge},
@@ -46,7 +54,9 @@ static const MskCommand commands[] = {
      .options = {{"--recovery-method METHOD",
                   "auto (the default), reserved_host, auto_priority or rh_priority"},
                  {"--service-type TYPE", "The API's field service_type (COMPUTE)"},
-                 {"--description TEXT", "What the segment is for"}, REASON, JSON},
+                 {"--description TEXT", "What the segment is for"},
+                 REASON,
+                 JSON},
      .summary = "Create a failover segment",
      .example = "rack1",
      .run = msk_manage_operate},
@@ -63,7 +73,9 @@ static const MskCommand commands[] = {
      .options = {{"--segment SEGMENT", "May be left out if there is only one"},
                  {"--reserved", "Keep it as a spare for the instances of a failed host"},
                  {"--type TYPE", "The API's field type (COMPUTE)"},
-                 {"--control-attributes TEXT", "The API's field control_attributes (SSH)"}, REASON, JSON},
+                 {"--control-attributes TEXT", "The API's field control_attributes (SSH)"},
+                 REASON,
+                 JSON},
      .summary = "Add a host to a segment",
      .example = "cmp1 --segment rack1",
      .run = msk_manage_operate},
@@ -103,7 +115,9 @@ static const MskCommand commands[] = {
      .options = {DRY_RUN,
                  {"--stop-unmovable",
                   "Shut down the instances that the plan cannot move, after all others have moved"},
-                 NO_WAIT, REASON, JSON},
+                 NO_WAIT,
+                 REASON,
+                 JSON},
      .summary = "Live-migrate the instances off a host, and put it on maintenance",
      .help = "The host takes no new instances, and stays protected until it is empty. An engine "
              "does the work, so it goes on if this command is interrupted.",
@@ -114,7 +128,9 @@ static const MskCommand commands[] = {
      .options = {{"--move-back", "Live-migrate the instances back that a drain or an evacuation "
                                  "took from it, and start those that a drain stopped"},
                  DRY_RUN,
-                 NO_WAIT, REASON, JSON},
+                 NO_WAIT,
+                 REASON,
+                 JSON},
      .summary = "Take a repaired host back into service, in Nova too",
      .example = "cmp3 --move-back",
      .run = msk_manage_operate},
@@ -129,7 +145,9 @@ static const MskCommand commands[] = {
     {.name = "recovery pause",
      .options = {{"--segment SEGMENT", "Pause only the hosts of this segment"},
                  {"--for DURATION", "End the pause after this time, such as 30m or 2h; otherwise "
-                                    "it lasts until it is resumed"}, REASON, JSON},
+                                    "it lasts until it is resumed"},
+                 REASON,
+                 JSON},
      .summary = "Fence and evacuate no host for a while",
      .help = "Use it during planned work on network or power. Crashed instances are still "
              "restarted.",
@@ -180,7 +198,8 @@ static const MskCommand commands[] = {
      .run = msk_manage_operate},
     {.name = "instance stop",
      .arguments = {"INSTANCE"},
-     .options = {{"--force", "Power it off without asking its guest"}, DRY_RUN, NO_WAIT, REASON, JSON},
+     .options =
+         {{"--force", "Power it off without asking its guest"}, DRY_RUN, NO_WAIT, REASON, JSON},
      .summary = "Shut down an instance on a plain KVM host",
      .example = "web1",
      .run = msk_manage_operate},
@@ -189,7 +208,8 @@ static const MskCommand commands[] = {
      .arguments = {"NAME"},
      .options = {JSON},
      .summary = "Show the progress of planned work until it ends",
-     .help = "NAME is a host, an instance, or the ID of the work. If its work has ended, this shows the result.",
+     .help = "NAME is a host, an instance, or the ID of the work. If its work has ended, this "
+             "shows the result.",
      .example = "cmp3",
      .run = msk_manage_operate},
     {.name = "work cancel",
@@ -204,7 +224,8 @@ static const MskCommand commands[] = {
      .arguments = {"NAME"},
      .options = {{"--host HOST", "Only the findings of this host"},
                  {"--reason TEXT", "Why it is accepted (required)"},
-                 {"--for DURATION", "For how long, such as 2h or 14d (required)"}, JSON},
+                 {"--for DURATION", "For how long, such as 2h or 14d (required)"},
+                 JSON},
      .summary = "Accept the findings of one name for a while",
      .help = "They are still shown, but raise no alert and do not count for the exit status of "
              "doctor. The protection that they break stays lapsed.",
@@ -219,7 +240,9 @@ static const MskCommand commands[] = {
     {.name = "monitor forget",
      .arguments = {"HOST"},
      .options = {{"--monitor KIND", "Only this one: instancemonitor, hostmonitor, processmonitor, "
-                                    "introspectiveinstancemonitor or api"}, REASON, JSON},
+                                    "introspectiveinstancemonitor or api"},
+                 REASON,
+                 JSON},
      .summary = "Stop expecting check-ins from the monitors of a host",
      .help = "Use it after you have removed a monitor, or replaced the machine. A monitor that "
              "still runs is back with its next check-in.",

@@ -100,7 +100,7 @@ msk_manage_db_purge(MskCommandCall *call, GError **error)
     if (!msk_command_int_option(call, "--age_in_days", &age_days, error) ||
         !msk_command_int_option(call, "--max_rows", &max_rows, error) ||
         !check_purge(age_days, max_rows, error) ||
- !msk_check_reason(msk_command_option(call, "--reason", NULL), error)) {
+        !msk_check_reason(msk_command_option(call, "--reason", NULL), error)) {
         return false;
     }
     MskStore *store = msk_command_store(call, error);
@@ -117,7 +117,8 @@ msk_manage_db_purge(MskCommandCall *call, GError **error)
     }
     log_info("%" PRId64 " rows removed", total);
     /* What a failed purge has removed stays removed. */
-    bool is_recorded = (ok || total > 0) && record_purge(call, age_days, max_rows, ok ? error : NULL);
+    bool is_recorded =
+        (ok || total > 0) && record_purge(call, age_days, max_rows, ok ? error : NULL);
 
     return ok && is_recorded &&
            (!msk_command_flag(call, "--json") || print_purge(call, removed, error));

@@ -385,7 +385,7 @@ run_command(MskProgram *self)
 {
     g_autoptr(GError) error = NULL;
     g_auto(MskCommandCall) call = {.program = self,
- .command = self->line.command,
+                                   .command = self->line.command,
                                    .config = msk_program_config(self),
                                    .arguments = g_steal_pointer(&self->line.arguments),
                                    .options = g_steal_pointer(&self->line.options)};

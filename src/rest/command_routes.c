@@ -231,7 +231,6 @@ get_command(MskRestCall *call, GError **error)
         }                                                                                          \
     }
 
-/* clang-format off */
 const MskRestRoute msk_rest_command_routes[] = {
     POST("recovery/pause", "recovery:pause", "recovery pause", NULL,
          {{"segment", TEXT}, {"for", TEXT}}),
@@ -277,4 +276,3 @@ const MskRestRoute msk_rest_command_routes[] = {
     {"GET", "commands/{id}", "masakari_c:commands:get", get_command, NULL},
     {0},
 };
-/* clang-format on */

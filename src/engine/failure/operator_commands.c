@@ -300,8 +300,7 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
 {
     bool checks_in = false;
 
-    if (!msk_check_confirmable(status, error) ||
-        !check_no_engine(self, status, error) ||
+    if (!msk_check_confirmable(status, error) || !check_no_engine(self, status, error) ||
         !check_no_check_in(self, status, &checks_in, error)) {
         return false;
     }
@@ -343,7 +342,8 @@ advance(const Command *command, MskRecordChange *change)
 static bool
 store_confirmation(MskRecordChange *change, void *data)
 {
-    if (!can_be_confirmed(change->host, change->now, refusal_of(data)) || !is_same_failure(change->host, data)) {
+    if (!can_be_confirmed(change->host, change->now, refusal_of(data)) ||
+        !is_same_failure(change->host, data)) {
         return false;
     }
     MskProof proof = msk_proof_make(MSK_PROOF_CONFIRMED, change->user, change->now.us);
@@ -491,7 +491,8 @@ msk_check_release(const MskHostRecord *status, GError **error)
 static bool
 store_release(MskRecordChange *change, void *data)
 {
-    if (!msk_check_release(change->host, refusal_of(data)) || !is_same_failure(change->host, data)) {
+    if (!msk_check_release(change->host, refusal_of(data)) ||
+        !is_same_failure(change->host, data)) {
         return false;
     }
     change->host->wish.is_released = true;
@@ -828,8 +829,9 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
     /* Of a host that is in service, an outage may be all that there is to end. */
     if (!status->attempts.is_claimed && !can_return(status, &command, NULL)) {
         return check_storage(self, status, &has_outage_ended, error) &&
-               (has_outage_ended ? store(status->host, store_command, &command, error) :
-                check_no_drain(self, status, error) && can_return(status, &command, error));
+               (has_outage_ended
+                    ? store(status->host, store_command, &command, error)
+                    : check_no_drain(self, status, error) && can_return(status, &command, error));
     }
     if (!check_no_drain(self, status, error) || !can_return(status, &command, error)) {
         return false;

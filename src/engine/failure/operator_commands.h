@@ -21,7 +21,8 @@ typedef struct {
     /** say: (nullable) tells what is being done, or waited for. */
     void (*say)(const char *line, void *data);
     void *say_data;
-    /* (nullable) The words of the command, for the event of a change that has no event of its own. */
+    /* (nullable) The words of the command, for the event of a change that has no event of its own.
+     */
     const char *command;
     /* (nullable) The failure that a confirmation or a release is for; see msk_host_failure_id(). */
     const char *failure_id;

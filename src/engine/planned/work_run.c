@@ -99,7 +99,10 @@ store_end(MskRecordChange *change, MskWork *work, void *data)
     MskHostRecord *host = change->host;
 
     if (end->state == MSK_WORK_DONE && work->kind == MSK_WORK_DRAIN) {
-        g_autofree char *cause = work->user_reason != NULL ? g_strdup_printf("%s has drained it (reason: %s)", work->user, work->user_reason) : g_strconcat(work->user, " has drained it", NULL);
+        g_autofree char *cause =
+            work->user_reason != NULL
+                ? g_strdup_printf("%s has drained it (reason: %s)", work->user, work->user_reason)
+                : g_strconcat(work->user, " has drained it", NULL);
 
         /* Maintenance would hold the recovery of a host that has just been reported. */
         if (work->cancelled_by != NULL || host->state != MSK_HOST_IN_SERVICE ||

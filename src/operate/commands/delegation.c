@@ -100,10 +100,9 @@ read_end(json_t *answer, GError **error)
     if (message == NULL) {
         return json_incref(answer);
     }
-    g_set_error_literal(error,
-                        json_is_true(json_object_get(answer, "is_name")) ? MSK_UNKNOWN_NAME
-                                                                         : MSK_ERROR,
-                        answer != NULL ? (int) CLAMP(code, 0, MSK_ERROR_INTERNAL) : MSK_ERROR_INTERNAL, message);
+    g_set_error_literal(
+        error, json_is_true(json_object_get(answer, "is_name")) ? MSK_UNKNOWN_NAME : MSK_ERROR,
+        answer != NULL ? (int) CLAMP(code, 0, MSK_ERROR_INTERNAL) : MSK_ERROR_INTERNAL, message);
     return NULL;
 }
 

@@ -24,7 +24,8 @@ bool msk_delegate(const MskOperation *op, char **ret_id, GError **error);
  * @error: the command's own; %MSK_ERROR_NOT_FOUND for @id; %MSK_ERROR_UNAVAILABLE if no engine has
  *   taken it, or its engine has stopped.
  *
- * Returns: (transfer full) (nullable) as msk_operation_answer(); pending until the command has ended.
+ * Returns: (transfer full) (nullable) as msk_operation_answer(); pending until the command has
+ * ended.
  */
 json_t *msk_delegated_answer(MskStore *store, const char *id, GError **error);
 

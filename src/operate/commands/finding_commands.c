@@ -102,8 +102,9 @@ msk_operate_finding_acknowledge(MskOperation *op, GError **error)
     unsigned n_open = count_covered(findings, &request);
 
     op->result = result == MSK_STORE_DONE ? MSK_OPERATION_DONE : MSK_OPERATION_UNCHANGED;
-    msk_operation_say(op, "%s is acknowledged for %s until %s. That covers %u stored finding%s.", request.name,
-        host != NULL ? host : "all hosts", end, n_open, n_open == 1 ? "" : "s");
+    msk_operation_say(op, "%s is acknowledged for %s until %s. That covers %u stored finding%s.",
+                      request.name, host != NULL ? host : "all hosts", end, n_open,
+                      n_open == 1 ? "" : "s");
     return true;
 }
 
@@ -161,7 +162,7 @@ msk_operate_monitor_forget(MskOperation *op, GError **error)
         return msk_command_failed(error);
     }
     msk_operation_say(op, "The %s of %s %s no longer expected to check in.",
-                          monitor != NULL ? msk_sender_kind_title(kind) : "monitors", name,
-                          monitor != NULL ? "is" : "are");
+                      monitor != NULL ? msk_sender_kind_title(kind) : "monitors", name,
+                      monitor != NULL ? "is" : "are");
     return true;
 }

@@ -25,8 +25,9 @@ say_outlook(MskOperation *op, const MskHost *host, GError **error)
         op, "%s",
         msk_pause_find(overview.pauses, host->failover_segment_id) != NULL
             ? "The recovery is paused; it continues after 'masakari-manage recovery resume'."
-        : is_running ? "'masakari-status hosts' shows how the recovery proceeds."
-                     : "No masakari-engine is running; the recovery continues when one is started.");
+        : is_running
+            ? "'masakari-status hosts' shows how the recovery proceeds."
+            : "No masakari-engine is running; the recovery continues when one is started.");
     return true;
 }
 
@@ -252,7 +253,8 @@ say_pauses(MskOperation *op, const GPtrArray *pauses, const char *state)
         const MskPause *pause = g_ptr_array_index(pauses, i);
         g_autofree char *scope = msk_pause_scope(pause);
 
-        msk_operation_say(op, "The recovery of %s, paused by %s, is %s.", scope, pause->user, state);
+        msk_operation_say(op, "The recovery of %s, paused by %s, is %s.", scope, pause->user,
+                          state);
     }
 }
 
@@ -264,8 +266,7 @@ msk_operate_recovery_resume(MskOperation *op, GError **error)
     g_auto(MskHostOverview) left = {0};
 
     if (!read_segment(op, &segment, error) ||
-        msk_store_resume(op->store, segment, &op->actor, &ended, error) !=
-            MSK_STORE_DONE ||
+        msk_store_resume(op->store, segment, &op->actor, &ended, error) != MSK_STORE_DONE ||
         msk_store_host_overview(op->store, &left, error) != MSK_STORE_DONE) {
         return false;
     }

@@ -103,8 +103,8 @@ refuse_removal(MskStore *store, const MskHost *host, GError **error)
 /* Sets @error for a change that was refused. @kind, @name: what was looked up before the change.
  * Returns: whether the change was made. */
 static bool
-is_done(const MskOperation *op, MskStoreResult result, const MskSegment *segment,
-        const char *kind, const char *name, GError **error)
+is_done(const MskOperation *op, MskStoreResult result, const MskSegment *segment, const char *kind,
+        const char *name, GError **error)
 {
     if (result == MSK_STORE_IN_USE) {
         refuse_in_use(op->store, segment, error);
@@ -173,9 +173,9 @@ name_unstopped_instances(MskOperation *op, const MskHostRecord *removed, GError 
             g_autofree char *uuid = msk_quoted(row->instance_uuid);
 
             msk_operation_say(op,
-                                  "Instance %s did not run, and its evacuation starts it. If it "
-                                  "runs on its new host, run: openstack server stop %s",
-                                  uuid, uuid);
+                              "Instance %s did not run, and its evacuation starts it. If it "
+                              "runs on its new host, run: openstack server stop %s",
+                              uuid, uuid);
         }
     }
     return done;
@@ -212,8 +212,7 @@ msk_operate_segment_remove(MskOperation *op, GError **error)
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_host_record_free);
 
     for (unsigned i = 0; i < hosts->len; i++) {
-        MskHostRecord *record =
-            msk_find_host_record(op->store, g_ptr_array_index(hosts, i), error);
+        MskHostRecord *record = msk_find_host_record(op->store, g_ptr_array_index(hosts, i), error);
 
         if (record == NULL) {
             return false;
@@ -250,8 +249,7 @@ check_host_exists(MskOperation *op, const char *name, GError **error)
     if (msk_compute_find_host(compute, &query, name, &cause)) {
         return true;
     }
-    bool is_nova =
-        g_str_equal(msk_config_string(op->config, "DEFAULT", "compute_driver"), "nova");
+    bool is_nova = g_str_equal(msk_config_string(op->config, "DEFAULT", "compute_driver"), "nova");
 
     if (is_nova && g_error_matches(cause, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -296,8 +294,7 @@ msk_operate_host_add(MskOperation *op, GError **error)
     }
     const MskInventory inventory = inventory_of(op);
     const char *segment_name = msk_operation_text(op, "segment", NULL);
-    g_autoptr(MskSegment) segment =
-        msk_find_segment(op->store, segment_name, error);
+    g_autoptr(MskSegment) segment = msk_find_segment(op->store, segment_name, error);
 
     if (segment == NULL || !check_host_exists(op, host->name, error)) {
         return false;

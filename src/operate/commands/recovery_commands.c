@@ -160,7 +160,8 @@ find_recovery(MskOperation *op, Recovery *ret, GError **error)
         g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
                     "%s is not a notification UUID%s; 'masakari-status hosts' shows what is being "
                     "recovered",
-                    typed, any != NULL ? ", a host, or an instance with a recovery of its own" : "");
+                    typed,
+                    any != NULL ? ", a host, or an instance with a recovery of its own" : "");
         return false;
     }
     ret->uuid = g_strdup(uuid);
@@ -173,7 +174,8 @@ static bool
 is_done(MskStoreResult result, const char *uuid, const char *why_useless, GError **error)
 {
     if (result == MSK_STORE_NOT_FOUND) {
-        g_set_error(error, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE, "there is no notification %s", uuid);
+        g_set_error(error, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE, "there is no notification %s",
+                    uuid);
     } else if (result == MSK_STORE_IN_USE) {
         g_set_error(
             error, MSK_ERROR, MSK_ERROR_CONFLICT,

@@ -24,7 +24,8 @@ hand_over(MskOperation *op, const MskWork *work, MskOperationResult result, GErr
         return false;
     }
     if (!has_engine && work->state == MSK_WORK_OPEN) {
-        msk_operation_say(op, "No masakari-engine is running; the work waits until one is started.");
+        msk_operation_say(op,
+                          "No masakari-engine is running; the work waits until one is started.");
     }
     op->work = msk_work_copy(work);
     op->result = result;
@@ -248,8 +249,8 @@ find_instance(MskStore *store, const char *name, GError **error)
 
 /* @openstack: the command that does the same with Nova. */
 static bool
-order_for_instance(MskOperation *op, MskWorkKind kind, MskStepAction action,
-                   const char *openstack, GError **error)
+order_for_instance(MskOperation *op, MskWorkKind kind, MskStepAction action, const char *openstack,
+                   GError **error)
 {
     MskOperator who;
     const char *typed = msk_operation_text(op, "instance", "");
@@ -272,9 +273,8 @@ order_for_instance(MskOperation *op, MskWorkKind kind, MskStepAction action,
     g_autoptr(MskPlacement) instance = find_instance(op->store, typed, error);
     g_autoptr(MskHost) host =
         instance != NULL ? msk_find_host(op->store, instance->host_uuid, error) : NULL;
-    g_autoptr(MskHost) target = host != NULL && target_name != NULL
-                                    ? msk_find_host(op->store, target_name, error)
-                                    : NULL;
+    g_autoptr(MskHost) target =
+        host != NULL && target_name != NULL ? msk_find_host(op->store, target_name, error) : NULL;
 
     if (host == NULL || (target_name != NULL && target == NULL)) {
         return false;
@@ -309,7 +309,7 @@ msk_operate_instance_stop(MskOperation *op, GError **error)
 {
     return order_for_instance(op, MSK_WORK_STOP,
                               msk_operation_flag(op, "force") ? MSK_STEP_POWER_OFF
-                                                                : MSK_STEP_SHUT_DOWN,
+                                                              : MSK_STEP_SHUT_DOWN,
                               "server stop", error);
 }
 
@@ -339,7 +339,7 @@ find_work(MskOperation *op, GError **error)
     g_autofree char *name = msk_quoted(typed);
     const MskWork *found = NULL;
 
-    if (        msk_store_work_list(op->store, &all, error) != MSK_STORE_DONE) {
+    if (msk_store_work_list(op->store, &all, error) != MSK_STORE_DONE) {
         return NULL;
     }
     for (unsigned i = 0; i < all->len; i++) {

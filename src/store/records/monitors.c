@@ -168,12 +168,15 @@ forget_work(MskDb *db, void *data, GError **error)
         READ_SENDERS(db, " WHERE (m.hostname = ? OR m.host_uuid = ?) AND m.kind LIKE ?", error,
                      MSK_DB_T(self->name), MSK_DB_T(host.uuid), MSK_DB_T(kind));
 
-    return remove_senders(db, rows, error) && (self->event == NULL || msk_store_write_event(db, self->event, error)) ? msk_store_result_of((int) rows->len)
-                                           : MSK_STORE_FAILED;
+    return remove_senders(db, rows, error) &&
+                   (self->event == NULL || msk_store_write_event(db, self->event, error))
+               ? msk_store_result_of((int) rows->len)
+               : MSK_STORE_FAILED;
 }
 
 MskStoreResult
-msk_store_senders_forget(MskStore *self, const char *name, MskSenderKind kind, const MskEvent *event, GError **error)
+msk_store_senders_forget(MskStore *self, const char *name, MskSenderKind kind,
+                         const MskEvent *event, GError **error)
 {
     return msk_check_in_is_name(name, MSK_MAX_NAME_BYTES)
                ? msk_store_write(self, forget_work, &(Forget){name, kind, event}, error)

@@ -62,10 +62,10 @@ MskStoreResult msk_store_check_in_judge(MskStore *self, MskCheckIn *check_in, Ms
  * @kind: MSK_N_SENDER_KINDS for all kinds.
  *
  * Returns: DONE, NOT_FOUND.
- 
  *  @event: (nullable) stored with the change. */
 MskStoreResult msk_store_senders_forget(MskStore *self, const char *name, MskSenderKind kind,
-                                        const MskEvent *event, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+                                        const MskEvent *event,
+                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /**
  * msk_store_senders_expire: removes the senders that have been silent for five minutes and are

@@ -22,7 +22,8 @@ typedef struct {
 
 /* Stores the operator's event, as one of the notification's host. */
 static bool
-write_command(MskDb *db, const Command *command, const MskNotification *notification, GError **error)
+write_command(MskDb *db, const Command *command, const MskNotification *notification,
+              GError **error)
 {
     if (command->event == NULL) {
         return true;
@@ -219,7 +220,8 @@ retry_work(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_retry_now(MskStore *self, const char *notification_uuid, const MskEvent *event, GError **error)
+msk_store_retry_now(MskStore *self, const char *notification_uuid, const MskEvent *event,
+                    GError **error)
 {
     Command command = {.uuid = notification_uuid, .event = event};
 
@@ -319,7 +321,7 @@ cancel_work(MskDb *db, void *data, GError **error)
     g_autofree char *now = msk_store_now_text(db, error);
 
     return now != NULL && write_command(db, command, receipt.notification, error) &&
- (!has_evidence || msk_store_keep_cancelled(db, receipt.notification, error)) &&
+                   (!has_evidence || msk_store_keep_cancelled(db, receipt.notification, error)) &&
                    msk_db_run(db,
                               "UPDATE notifications SET status = 'failed', message = ?, "
                               "updated_at = ? WHERE notification_uuid IN (?, ?)",
@@ -334,7 +336,8 @@ cancel_work(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_cancel(MskStore *self, const char *notification_uuid, const char *message, const MskEvent *event, GError **error)
+msk_store_cancel(MskStore *self, const char *notification_uuid, const char *message,
+                 const MskEvent *event, GError **error)
 {
     Command command = {.uuid = notification_uuid, .message = message, .event = event};
 

@@ -91,7 +91,8 @@ msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error)
 {
     return msk_rows_read(
         db,
-        "SELECT p.segment_uuid, s.name, p.user_name, p.since, p.ends_at, p.user_reason FROM " "masakari_c_pauses p "
+        "SELECT p.segment_uuid, s.name, p.user_name, p.since, p.ends_at, p.user_reason FROM "
+        "masakari_c_pauses p "
         "LEFT JOIN failover_segments s ON s.uuid = p.segment_uuid WHERE (p.segment_uuid = '' OR "
         "s.deleted = 0) AND (p.ends_at = 0 OR p.ends_at > ?) ORDER BY p.since",
         MSK_DB_ARGS(MSK_DB_I(now_us)), read_pause, (GDestroyNotify) msk_pause_free, error);
@@ -142,7 +143,7 @@ may_replace(const MskPause *old, const MskPause *new, int64_t duration_us)
         return end_of(new) > end_of(old);
     }
     return !msk_hold_is_repeated(end_of(old), end_of(new), duration_us) ||
-           (new->reason != NULL && g_strcmp0(old->reason, new->reason) != 0);
+           (new->reason != NULL &&g_strcmp0(old->reason, new->reason) != 0);
 }
 
 static MskStoreResult
@@ -173,9 +174,10 @@ pause_work(MskDb *db, void *data, GError **error)
     g_ptr_array_insert(command->pauses, 0, new);
     return msk_db_run(db,
                       "REPLACE INTO masakari_c_pauses (segment_uuid, since, ends_at, user_name, "
- "user_reason) VALUES (?, ?, ?, ?, ?)",
+                      "user_reason) VALUES (?, ?, ?, ?, ?)",
                       MSK_DB_ARGS(msk_rows_key(new->segment_uuid), MSK_DB_I(new->since_us),
-                                  MSK_DB_I(new->until_us), MSK_DB_T(new->user), MSK_DB_T(new->reason)),
+                                  MSK_DB_I(new->until_us), MSK_DB_T(new->user),
+                                  MSK_DB_T(new->reason)),
                       NULL, error) &&
                    record(db, MSK_EVENT_PAUSED, new, command->actor, error)
                ? MSK_STORE_DONE
@@ -183,8 +185,8 @@ pause_work(MskDb *db, void *data, GError **error)
 }
 
 MskStoreResult
-msk_store_pause(MskStore *self, const MskSegment *segment, int64_t duration_us, const MskActor *actor,
-                MskPause **ret, GError **error)
+msk_store_pause(MskStore *self, const MskSegment *segment, int64_t duration_us,
+                const MskActor *actor, MskPause **ret, GError **error)
 {
     Command command = {.segment = segment, .duration_us = duration_us, .actor = actor};
     MskStoreResult result = msk_store_write(self, pause_work, &command, error);

@@ -11,7 +11,7 @@ typedef struct {
     char *segment_uuid; /* (nullable) NULL: all segments */
     char *segment;      /* (nullable) its name */
     char *user;
-    char *reason; /* (nullable) the user's words */
+    char *reason;     /* (nullable) the user's words */
     int64_t since_us; /* by the database's clock */
     int64_t until_us; /* 0: until it is resumed */
 } MskPause;

@@ -166,7 +166,8 @@ take_work(MskDb *db, void *data, GError **error)
 
         request->state = MSK_REQUEST_RUNNING;
         if (!msk_db_run(
-                db, "UPDATE masakari_c_requests SET state = 'running', touched_at = ? WHERE uuid = ?",
+                db,
+                "UPDATE masakari_c_requests SET state = 'running', touched_at = ? WHERE uuid = ?",
                 MSK_DB_ARGS(MSK_DB_I(self->now_us), MSK_DB_T(request->uuid)), NULL, error)) {
             result = MSK_STORE_FAILED;
         }

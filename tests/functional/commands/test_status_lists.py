@@ -100,9 +100,15 @@ def test_recoveries_are_steered_by_name():
 
 
 def test_typed_names_are_quoted_in_events_and_escaped_in_errors():
-    with ModelNova() as nova, site_with(nova, host="a;`id`") as site:
-        done(site.services, "finding acknowledge host_down --host a;`id` --for 1h --reason x")
-        assert "acknowledge host_down --for 1h --host 'a;`id`' (" in status(site, "events").stdout
+    with ModelNova() as nova, site_with(nova) as site:
+        guest = nova.boot("cmp2", "a;$(id)")
+        nova.crash(guest)
+        nova.fault("os-start", "hang")
+        site.engine()
+        site.report("cmp2", guest)
+        wait_until(lambda: nova.calls["os-stop"], 60, "the recovery")
+        done(site.services, "recovery cancel a;$(id)")
+        assert "ran: masakari-manage recovery cancel 'a;$(id)'\n" in status(site, "events").stdout
         assert r"host 'a\u202eb'" in status(site, "hosts", "a\u202eb").stderr
 
 

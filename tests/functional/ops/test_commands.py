@@ -358,7 +358,8 @@ def test_changes_of_the_inventory_and_purges_name_their_user():
                            ("host remove cmp1", "host_removed"),
                            ("segment remove rack1", "segment_removed"),
                            ("db purge --age_in_days 0", "command")):
-            answer = json.loads(done(site.services, f"{line} --json --reason tidy", SUDO_USER="ana"))
+            answer = json.loads(done(site.services, f"{line} --json --reason tidy",
+                                     SUDO_USER="ana"))
             event, = events_of(site, answer["request_id"])
             assert (event["kind"], event["caller"]["user"], event["caller"]["reason"]) == (
                 kind, "ana", "tidy")
