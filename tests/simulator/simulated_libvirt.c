@@ -751,7 +751,18 @@ static bool
 start_server(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
              GError **error)
 {
-    return request(call, request_of(START, ref), error);
+    Request wanted = request_of(START, ref);
+    bool is_done = request(call, wanted, error);
+
+    if (is_done && wanted.host->libvirtd_down) {
+        call->effect_unknown = true;
+        return refuse(error, MSK_ERROR_UNAVAILABLE, "its daemon has died before it has answered");
+    }
+    /* Unlike Nova, libvirt answers only when the process runs. */
+    if (is_done && !wanted.server->ignores_starts) {
+        wanted.server->seen_us = sim_now_us() + 1;
+    }
+    return is_done;
 }
 
 static bool

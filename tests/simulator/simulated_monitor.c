@@ -156,7 +156,7 @@ step_at(SimServer *server, const SimHost *host, MskLifeInput input, int64_t at_u
     const MskRun *run = &domain->life.run;
 
     domain->since_us = (output.actions & MSK_LIFE_DO_WATCH) != 0 ? at_us : domain->since_us;
-    domain->saved = self->knows_of_shutdown ? domain->saved : domain->life;
+    domain->saved = msk_life_to_save(&domain->life);
     if (output.report != NULL && is_reported(output.report->vir_domain_event)) {
         sim_spool_report((SimReport){server, host, output.report->event,
                                      output.report->vir_domain_event, run->number,
@@ -200,6 +200,9 @@ send_event(SimServer *server, const SimHost *host, MskLifecycle type, int detail
                             .type = (int) type,
                             .detail = detail,
                             .domain_id = sim_domain_id(server, host)});
+        if (monitor_of(host)->knows_of_shutdown) {
+            step(server, host, (MskLifeInput){.kind = MSK_LIFE_HOST_STOPPING});
+        }
     }
 }
 

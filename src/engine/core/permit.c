@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/core/permit.h"
 
+#include "engine/core/should_run.h"
 #include "base/error.h"
 #include "compute/kvm_client.h"
 #include "compute/nova_client.h"
@@ -35,7 +36,7 @@ forbid(const char *reason)
 
 /* Only its own host may start an instance, and only other hosts are cleaned of it. */
 static MskRuling
-rule_by_placement(const MskAct *act, MskPlacementView view)
+rule_by_placement(const MskAct *act, MskPlacementView view, const MskInstanceRecord *record)
 {
     bool removes = act->purpose == MSK_FOR_CLEANUP && act->kind != MSK_ACT_DEFINE;
     bool resumes = act->kind == MSK_ACT_PAUSE || act->kind == MSK_ACT_UNPAUSE;
@@ -48,7 +49,8 @@ rule_by_placement(const MskAct *act, MskPlacementView view)
         reason = view.placed == MSK_PLACED_HERE ? "it belongs to that host by now" : NULL;
     } else if (!is_own && !resumes) {
         reason = "its record names another host, or it was deleted";
-    } else if (view.is_stopped && act->kind == MSK_ACT_START && act->purpose != MSK_FOR_RESTART) {
+    } else if (msk_placed_wish(view.wish, record) == MSK_WISH_STOPPED &&
+               act->kind == MSK_ACT_START && act->purpose != MSK_FOR_RESTART) {
         reason = "its owner has stopped it"; /* a crash shows that it was started since */
     }
     return (MskRuling){.kind = reason != NULL ? MSK_REFUTED : MSK_ALLOWED, .reason = reason};
@@ -158,7 +160,7 @@ decide(MskRecordChange *change, void *data)
     self->host = g_strdup(change->host->host->name);
     self->ruling = rule(self, change);
     if (self->ruling.kind == MSK_ALLOWED) {
-        self->ruling = rule_by_placement(self->act, change->placement);
+        self->ruling = rule_by_placement(self->act, change->placement, change->instance);
     }
     if (self->ruling.kind == MSK_ALLOWED) {
         record_intent(self->act, change);

@@ -119,6 +119,23 @@ msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
     return (MskShouldRun){MSK_SHOULD_STAY_OFF, "it was off before"};
 }
 
+/* Storing a stop also ends the last run as stopped or outdated, so any other run is a later one.
+ * And the stop that the inventory has seen may have been the host's, or the engine's own. */
+MskWish
+msk_placed_wish(MskWish stored, const MskInstanceRecord *record)
+{
+    if (stored != MSK_WISH_STOPPED || record == NULL) {
+        return stored;
+    }
+    bool has_run_since = record->run.number != 0 && record->run.state != MSK_RUN_STOPPED &&
+                         record->run.state != MSK_RUN_OUTDATED;
+    bool is_not_owners =
+        record->state == MSK_DOWN_HOST_STOPPING ||
+        (record->state != MSK_AT_REST && record->restart.own_stop != MSK_OWN_STOP_NONE);
+
+    return has_run_since || is_not_owners ? MSK_WISH_UNKNOWN : stored;
+}
+
 bool
 msk_awaits_start(const MskInstanceRecord *record)
 {

@@ -32,6 +32,10 @@ typedef struct {
 /** msk_should_run: @record: (nullable) NULL if nothing is known of the instance. */
 MskShouldRun msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts);
 
+/** msk_placed_wish: on plain KVM hosts. @stored: by the instance's placement. @record: (nullable)
+ *  on that host. Returns: UNKNOWN if the record shows that a stop no longer holds. */
+MskWish msk_placed_wish(MskWish stored, const MskInstanceRecord *record);
+
 /** msk_awaits_start: whether it is down and should run, by its record alone. @record: (nullable) */
 bool msk_awaits_start(const MskInstanceRecord *record);
 

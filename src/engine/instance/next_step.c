@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/instance/next_step.h"
 
+#include "engine/core/should_run.h"
 #include "engine/core/wishes.h"
 #include "engine/host/next_step.h"
 #include "engine/settings/time_limits.h"
@@ -98,7 +99,7 @@ step_by_placement(const MskInstanceFacts *facts)
         if (waits_for_start && facts->placement.is_target) {
             return step(MSK_INSTANCE_WAIT, "its evacuation to this host has not ended");
         }
-        if (waits_for_start && facts->placement.is_stopped) {
+        if (waits_for_start && msk_placed_wish(facts->placement.wish, record) == MSK_WISH_STOPPED) {
             return step(MSK_INSTANCE_CLOSE, "its owner had stopped it");
         }
         /* The host's instances were listed before this one arrived; the next job lists it. */
@@ -114,14 +115,16 @@ step_by_placement(const MskInstanceFacts *facts)
         break;
     case MSK_PLACED_ELSEWHERE:
     case MSK_PLACED_LEFT:
-        /* The inventory ends this wait: it moves the placement here, or leaves a tombstone. */
+        /* The inventory ends this wait: it moves the placement here, or outdates the run. */
         if (waits_for_start && record->run.state == MSK_RUN_HOST_DOWN &&
-            facts->placement.may_have_come && facts->where != MSK_WHERE_GONE) {
+            facts->placement.may_have_come &&
+            (record->run.number != 0 || !facts->placement.is_evacuated) &&
+            facts->where != MSK_WHERE_GONE) {
             return step(MSK_INSTANCE_WAIT, "it ran here until the boot, but was last seen on "
                                            "another host, which was not read since");
         }
         if (waits_for_start || facts->where == MSK_WHERE_GONE ||
-            facts->placement.placed == MSK_PLACED_LEFT) {
+            (facts->placement.placed == MSK_PLACED_LEFT && record->run.state != MSK_RUN_CRASHED)) {
             return drop(GONE);
         }
         break;

@@ -45,7 +45,7 @@ placement_of(unsigned flags)
                                       flags & TOMBSTONE ? MSK_PLACED_LEFT : MSK_PLACED_ELSEWHERE};
     }
     if (flags & OWNER_STOPPED) {
-        return (MskPlacementView){.placed = MSK_PLACED_HERE, .is_stopped = true};
+        return (MskPlacementView){.placed = MSK_PLACED_HERE, .wish = MSK_WISH_STOPPED};
     }
     return (MskPlacementView){.placed = flags & MAY_RUN_ELSEWHERE ? MSK_PLACED_LEAVING
                                                                   : MSK_PLACED_NOWHERE};

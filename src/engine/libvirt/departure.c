@@ -3,8 +3,7 @@
 
 #include "compute/kvm_client.h"
 #include "engine/host/next_step.h"
-#include "engine/libvirt/guest_wish.h"
-#include "engine/libvirt/relocation.h"
+#include "engine/libvirt/guest_facts.h"
 #include "store/records/host_states.h"
 #include "store/records/instance_records.h"
 
@@ -12,7 +11,7 @@
 static MskPlacement *
 placement_presumed(const MskPlacement *self, const MskKvmHost *source, const MskKvmHost *host)
 {
-    MskPlacement *moved = msk_placement_moved(self, host);
+    MskPlacement *moved = msk_placement_moved(self, host->uuid);
 
     moved->is_presumed = true;
     moved->source_read_after = msk_host_as_source(source, self).last.read_after;
@@ -20,56 +19,37 @@ placement_presumed(const MskPlacement *self, const MskKvmHost *source, const Msk
 }
 
 /* After `virsh migrate --undefinesource`, and for a transient domain, nothing is left of it. But
- * one that was off when it vanished has been undefined. */
+ * one that was stopped before it vanished has been undefined. */
 bool
-msk_has_departed(const MskPlacement *placement, const MskGuest *guest)
+msk_has_departed(const MskPlacement *placement, const MskGuest *guest,
+                 const MskInstanceRecord *record)
 {
-    return placement->wish == MSK_GUEST_WANTED_RUNNING &&
-           (guest != NULL ? guest->server->stop_reason == MSK_STOP_MIGRATED && !guest->saved
-                          : placement->last_seen == MSK_LAST_SEEN_ON || placement->is_presumed);
+    if (placement->wish != MSK_WISH_RUNNING) {
+        return false;
+    }
+    if (guest != NULL) {
+        return guest->server->stop_reason == MSK_STOP_MIGRATED && !guest->saved;
+    }
+    return placement->is_presumed || (placement->last_seen == MSK_LAST_SEEN_ON &&
+                                      (record == NULL || record->run.state != MSK_RUN_STOPPED));
 }
 
 /* Whether the instance has run on that host since it was last recorded there, and has ended. A boot
  * erases a crash, so one that an evacuated host remembers is taken for new too. */
 static bool
-has_ended_on(const MskSighting *sighting, const MskPlacements *rows)
+has_ended_on(const MskHostReading *reading, const MskSighting *sighting, MskTombstoneKind tombstone)
 {
     const MskServer *server = sighting->server;
+    g_autoptr(MskInstanceRecord) record = NULL;
 
-    if (server == NULL) {
+    if (server == NULL ||
+        msk_store_instance_record(reading->context->store, sighting->host->uuid, server->uuid,
+                                  &record, NULL) != MSK_STORE_DONE) {
         return false;
     }
-    MskTombstoneKind tombstone =
-        msk_tombstone_find(rows->tombstones, sighting->host->uuid, server->uuid);
-
-    return msk_has_ended_anew(tombstone, server->stop_reason) ||
-           (tombstone == MSK_TOMBSTONE_EVACUATED && server->stop_reason == MSK_STOP_FAILURE);
-}
-
-/* Whether the monitor of that host says that the instance ran there before a boot. */
-static bool
-was_lost_on(const MskSighting *sighting, const GPtrArray *down)
-{
-    for (unsigned i = 0; sighting->server != NULL && i < down->len; i++) {
-        const MskInstanceRecord *record = g_ptr_array_index(down, i);
-
-        if (g_str_equal(record->host_uuid, sighting->host->uuid) &&
-            g_str_equal(record->uuid, sighting->server->uuid)) {
-            return msk_down_was_lost_with_host(record);
-        }
-    }
-    return false;
-}
-
-bool
-msk_was_lost_elsewhere(const MskGuestSearch *search, const GPtrArray *down)
-{
-    for (unsigned i = 0; i < search->sightings->len; i++) {
-        if (was_lost_on(&g_array_index(search->sightings, MskSighting, i), down)) {
-            return true;
-        }
-    }
-    return false;
+    return msk_has_run_unseen(tombstone, record, server) || msk_down_was_lost_with_host(record) ||
+           record->run.state == MSK_RUN_CRASHED ||
+           (server->stop_reason == MSK_STOP_FAILURE && tombstone != MSK_TOMBSTONE_ABANDONED);
 }
 
 /* An outage that is not recorded yet is the newest. */
@@ -91,7 +71,7 @@ may_be_peer(const MskKvmHost *host, const MskKvmHost *source)
 /* Returns: (nullable) */
 static const MskKvmHost *
 find_destination(const MskHostReading *reading, const MskGuestSearch *search,
-                 const MskPlacements *rows, const GPtrArray *down)
+                 const MskPlacements *rows, const char *uuid)
 {
     const MskKvmHost *silent = NULL;
     const MskKvmHost *ended = NULL;
@@ -101,13 +81,16 @@ find_destination(const MskHostReading *reading, const MskGuestSearch *search,
     }
     for (unsigned i = 0; i < search->sightings->len; i++) {
         const MskSighting *one = &g_array_index(search->sightings, MskSighting, i);
+        MskTombstoneKind tombstone = msk_tombstone_find(rows->tombstones, one->host->uuid, uuid);
+        /* A host that has been off since the instance was evacuated from it cannot have it back. */
+        bool is_evacuated = one->host->is_off && tombstone == MSK_TOMBSTONE_EVACUATED;
 
         /* It has only just become unreachable, or it would not have been asked. */
-        if (one->error != NULL && may_be_peer(one->host, reading->host) &&
+        if (one->error != NULL && !is_evacuated && may_be_peer(one->host, reading->host) &&
             (silent == NULL || was_heard_later(one->host, silent))) {
             silent = one->host;
         }
-        ended = has_ended_on(one, rows) || was_lost_on(one, down) ? one->host : ended;
+        ended = has_ended_on(reading, one, tombstone) ? one->host : ended;
     }
     return silent != NULL ? silent : ended;
 }
@@ -118,29 +101,16 @@ reopen_failure(MskRecordChange *change, G_GNUC_UNUSED void *data)
     return msk_host_recover_again(change, "an instance may have been migrated to it");
 }
 
-static void
-recover_again(MskHostReading *reading, const MskKvmHost *host)
-{
-    const MskRecordScope scope = {.host_uuid = host->uuid};
-    GError *error = NULL;
-    MskStoreResult result = msk_records_change(reading->context, &reading->job->lease, &scope,
-                                               reopen_failure, NULL, NULL, &error);
-
-    (void) msk_reading_stored(reading, result, &error); /* IN_USE: an attempt is to come */
-}
-
 bool
 msk_follow_departure(MskHostReading *reading, const MskPlacement *placement)
 {
     g_auto(MskPlacements) rows = {0};
-    g_autoptr(GPtrArray) down = NULL;
 
-    if (!MSK_READING_STORE(reading, msk_store_placements_of_instance, placement->uuid, &rows) ||
-        !MSK_READING_STORE(reading, msk_store_down_list, NULL, &down)) {
+    if (!MSK_READING_STORE(reading, msk_store_placements_of_instance, placement->uuid, &rows)) {
         return true;
     }
-    g_auto(MskGuestSearch) search = msk_search_for_placement(reading, placement);
-    const MskKvmHost *destination = find_destination(reading, &search, &rows, down);
+    g_auto(MskGuestSearch) search = msk_reading_search(reading, placement);
+    const MskKvmHost *destination = find_destination(reading, &search, &rows, placement->uuid);
 
     if (destination == NULL) {
         return false;
@@ -148,12 +118,14 @@ msk_follow_departure(MskHostReading *reading, const MskPlacement *placement)
     bool is_silent = msk_guest_search_find(&search, destination->uuid)->error != NULL;
     g_autoptr(MskPlacement) moved = is_silent
                                         ? placement_presumed(placement, reading->host, destination)
-                                        : msk_placement_moved(placement, destination);
+                                        : msk_placement_moved(placement, destination->uuid);
     MskPlacementChange change = {placement, moved, MSK_TOMBSTONE_MIGRATED};
 
     if (MSK_READING_STORE(reading, msk_store_placements_change, &reading->job->lease, &change, 1) &&
         search.runs == NULL) {
-        recover_again(reading, destination);
+        const MskRecordScope scope = {.host_uuid = destination->uuid};
+
+        (void) msk_reading_change(reading, &scope, reopen_failure, NULL); /* or an attempt is due */
     }
     return true;
 }
@@ -163,12 +135,12 @@ static bool
 claim_from(MskRecovery *recovery, const MskKvmHost *source, const MskKvmHost *failed)
 {
     g_auto(MskHostReading) reading = {0};
-    g_autoptr(GPtrArray) down = NULL;
     g_autoptr(GError) error = NULL;
 
     if (MSK_RECOVERY_STORE(recovery, msk_store_placements_of_host, source->uuid, &reading.known) !=
             MSK_STORE_DONE ||
-        MSK_RECOVERY_STORE(recovery, msk_store_down_list, source->uuid, &down) != MSK_STORE_DONE) {
+        MSK_RECOVERY_STORE(recovery, msk_store_instance_records, source->uuid, &reading.records) !=
+            MSK_STORE_DONE) {
         return false;
     }
     if (reading.known.placements->len == 0) {
@@ -182,9 +154,10 @@ claim_from(MskRecovery *recovery, const MskKvmHost *source, const MskKvmHost *fa
     }
     for (unsigned i = 0; i < reading.known.placements->len; i++) {
         const MskPlacement *placement = g_ptr_array_index(reading.known.placements, i);
+        const MskInstanceRecord *record = msk_down_find(reading.records, placement->uuid);
 
-        if (msk_has_departed(placement, msk_reading_find(&reading, placement->uuid)) &&
-            msk_down_find(down, placement->uuid) == NULL) {
+        if (msk_has_departed(placement, msk_reading_find(&reading, placement->uuid), record) &&
+            (record == NULL || record->state == MSK_AT_REST)) {
             g_autoptr(MskPlacement) moved = placement_presumed(placement, source, failed);
             MskPlacementChange change = {placement, moved, MSK_TOMBSTONE_MIGRATED};
 

@@ -4,12 +4,12 @@
 /* departure: finds the new host of an instance that its recorded host no longer has. libvirt does
  * not say where it went. The functions block. */
 
-#include "engine/core/recovery.h"
-#include "engine/libvirt/guest_search.h"
 #include "engine/libvirt/host_reading.h"
 
-/** msk_has_departed: @guest: (nullable) its domain on the host of @placement. Pure. */
-bool msk_has_departed(const MskPlacement *placement, const MskGuest *guest);
+/** msk_has_departed: @guest: (nullable) its domain on the host of @placement.
+ *  @record: (nullable) on that host. Pure. */
+bool msk_has_departed(const MskPlacement *placement, const MskGuest *guest,
+                      const MskInstanceRecord *record);
 
 /** msk_follow_departure: stores the host to which the instance has gone, or may have gone.
  *  Returns: false if there is none, so that it was deleted or saved. */
@@ -18,7 +18,3 @@ bool msk_follow_departure(MskHostReading *reading, const MskPlacement *placement
 /** msk_claim_departures: before a failed host is evacuated: what has just left any other host may
  *  have gone there. Its move finds out if it runs elsewhere. Returns: false when it was stopped. */
 bool msk_claim_departures(MskRecovery *recovery);
-
-/** msk_was_lost_elsewhere: whether it ran on one of the hosts of @search until that host booted.
- *  @down: (element-type MskInstanceRecord) */
-bool msk_was_lost_elsewhere(const MskGuestSearch *search, const GPtrArray *down);

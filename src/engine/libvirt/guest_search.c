@@ -125,7 +125,8 @@ msk_sighting_may_hide_since_boot(const MskSighting *self, const MskKvmHost *sour
 bool
 msk_is_unexplained_since_boot(const MskKvmHost *host, const MskInstanceRecord *record)
 {
-    return host->has_monitor && msk_down_was_lost_with_host(record) && !record->ran_until_boot;
+    return host->has_monitor && msk_down_was_lost_with_host(record) &&
+           record->run.state != MSK_RUN_HOST_DOWN;
 }
 
 char *

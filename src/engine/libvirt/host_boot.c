@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/libvirt/host_boot.h"
 
-#include "engine/core/records.h"
 #include "base/error.h"
-#include "engine/libvirt/departure.h"
-#include "engine/libvirt/guest_search.h"
-#include "engine/settings/time_limits.h"
+#include "engine/libvirt/guest_facts.h"
 #include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.guests"
@@ -32,22 +29,27 @@ msk_boot_compare(const MskLastReading *last, int64_t uptime_s, MskRecordTime now
                                                                                 : MSK_BOOT_SAME;
 }
 
-MskRecordTime
-msk_booted_at(const MskLastReading *last)
+/* Whether it ran on another host of @search until that host booted. @down: of all hosts. */
+static bool
+was_lost_elsewhere(const MskGuestSearch *search, const GPtrArray *down, const char *uuid)
 {
-    return last->uptime_s != MSK_UPTIME_FENCED && last->uptime_read_at.us != 0
-               ? msk_time_add(last->uptime_read_at, -MSK_SECONDS(last->uptime_s))
-               : (MskRecordTime){0};
+    for (unsigned i = 0; i < down->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(down, i);
+        const MskSighting *there = msk_guest_search_find(search, record->host_uuid);
+
+        if (g_str_equal(record->uuid, uuid) && there != NULL && there->server != NULL &&
+            msk_down_was_lost_with_host(record)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* A transient domain does not survive its host. Returns: as queue_instance(). */
 static bool
 define_again(MskHostReading *reading, const MskPlacement *placement, bool *ret_is_defined)
 {
-    const MskKvmHost source = msk_host_as_source(reading->host, placement);
-    g_auto(MskGuestSearch) search =
-        msk_guest_search(reading->context->compute, NULL, reading->hosts, &source, placement->uuid,
-                         MSK_SEARCH_QUICK);
+    g_auto(MskGuestSearch) search = msk_reading_search(reading, placement);
     MskServerRef ref = {.uuid = placement->uuid, .host = reading->host->name};
     g_autoptr(GPtrArray) down = NULL;
     g_autoptr(GError) error = NULL;
@@ -56,7 +58,7 @@ define_again(MskHostReading *reading, const MskPlacement *placement, bool *ret_i
         return false;
     }
     /* Otherwise it was migrated before the host died, and the inventory follows it. */
-    *ret_is_defined = search.runs == NULL && !msk_was_lost_elsewhere(&search, down);
+    *ret_is_defined = search.runs == NULL && !was_lost_elsewhere(&search, down, ref.uuid);
     if (!*ret_is_defined ||
         msk_reading_clean_up(reading, MSK_ACT_DEFINE, ref.uuid, placement->definition, &error)) {
         return true;
@@ -72,44 +74,6 @@ define_again(MskHostReading *reading, const MskPlacement *placement, bool *ret_i
     return true; /* its recovery fails, and names it */
 }
 
-/* An instance that had crashed before the boot keeps that claim to a restart. */
-static bool
-is_restarted_anyway(MskHostReading *reading, const MskPlacement *placement)
-{
-    g_autoptr(MskInstanceRecord) record = NULL;
-
-    return !msk_engine_settings_host(reading->context->settings, NULL, 0).restart_after_boot &&
-           MSK_READING_STORE(reading, msk_store_instance_record, reading->host->uuid,
-                             placement->uuid, &record) &&
-           record->state != MSK_AT_REST && record->need == MSK_NEED_RESTART_AFTER_CRASH;
-}
-
-/* A stop from a spool does not change the placement, as the instance may have been started since.
- * If so, the monitor reports that it ran until the boot. */
-static bool
-is_left_to_monitor(MskHostReading *reading, const MskPlacement *placement)
-{
-    g_autoptr(MskInstanceRecord) record = NULL;
-
-    return reading->host->has_monitor &&
-           MSK_READING_STORE(reading, msk_store_instance_record, reading->host->uuid,
-                             placement->uuid, &record) &&
-           record != NULL && record->state == MSK_AT_REST && record->stopped_at.wall_us != 0 &&
-           msk_to_wall(record->since, record->ahead_us).wall_us - record->stopped_at.wall_us >
-               MSK_IN_FLIGHT_US;
-}
-
-/* Its QEMU process may have outlived the give-up, so that the placement says that it is to run. */
-static bool
-is_given_up(MskHostReading *reading, const MskPlacement *placement)
-{
-    g_autoptr(MskInstanceRecord) record = NULL;
-
-    return MSK_READING_STORE(reading, msk_store_instance_record, reading->host->uuid,
-                             placement->uuid, &record) &&
-           msk_was_given_up_off(record);
-}
-
 /* One that is off without a reason has not been touched since the boot.
  * Returns: whether nothing is left to do for it. */
 static bool
@@ -120,15 +84,28 @@ queue_instance(MskHostReading *reading, const MskPlacement *placement, MskBoot b
         guest != NULL && guest->server->vm_state == MSK_VM_STOPPED &&
         (guest->server->stop_reason == MSK_STOP_UNKNOWN || (guest->saved && boot == MSK_BOOT_NEW));
     bool had_autostart = placement->autostart || (guest != NULL && guest->remembers_autostart);
+    g_autoptr(MskInstanceRecord) record = NULL;
 
     if (placement->last_seen == MSK_LAST_SEEN_CRASHED && boot != MSK_BOOT_NEW) {
         return true; /* a restart of libvirtd explains that as well */
     }
+    if (!MSK_READING_STORE(reading, msk_store_instance_record, reading->host->uuid, placement->uuid,
+                           &record)) {
+        return false;
+    }
+    if (msk_guest_should_run(placement, record, NULL) != MSK_SHOULD_RUN) {
+        return true;
+    }
     if (guest == NULL && boot == MSK_BOOT_NEW && !define_again(reading, placement, &is_lost)) {
         return false;
     }
-    if (!is_lost || is_given_up(reading, placement) || is_left_to_monitor(reading, placement) ||
-        (!had_autostart && is_restarted_anyway(reading, placement))) {
+    /* An instance that had crashed before the boot keeps that claim to a restart. */
+    bool is_restarted_anyway =
+        !had_autostart && record->state != MSK_AT_REST &&
+        record->need == MSK_NEED_RESTART_AFTER_CRASH &&
+        !msk_engine_settings_host(reading->context->settings, NULL, 0).restart_after_boot;
+
+    if (!is_lost || is_restarted_anyway) {
         return true;
     }
     if (!MSK_READING_STORE(reading, msk_store_note_instance, &reading->job->lease,
@@ -150,7 +127,7 @@ msk_boot_queue_instances(MskHostReading *reading, MskBoot boot)
     for (unsigned i = 0; i < reading->known.placements->len; i++) {
         const MskPlacement *placement = g_ptr_array_index(reading->known.placements, i);
 
-        if (placement->is_protected && placement->wish == MSK_GUEST_WANTED_RUNNING) {
+        if (placement->is_protected) {
             done = queue_instance(reading, placement, boot) && done;
         }
     }

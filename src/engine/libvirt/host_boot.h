@@ -23,6 +23,3 @@ MskBoot msk_boot_compare(const MskLastReading *last, int64_t uptime_s, MskRecord
 
 /** msk_boot_queue_instances: Blocks. Returns: whether all are queued. */
 bool msk_boot_queue_instances(MskHostReading *reading, MskBoot boot);
-
-/** msk_booted_at: Returns: 0 if that is not known. */
-MskRecordTime msk_booted_at(const MskLastReading *last);

@@ -12,6 +12,7 @@ msk_reading_clear(MskHostReading *self)
 {
     msk_placements_clear(&self->known);
     g_clear_pointer(&self->guests, g_ptr_array_unref);
+    g_clear_pointer(&self->records, g_ptr_array_unref);
     g_clear_pointer(&self->problem, g_free);
 }
 
@@ -52,6 +53,26 @@ msk_reading_stored(MskHostReading *self, MskStoreResult result, GError **error)
     }
     g_clear_error(error);
     return result == MSK_STORE_DONE;
+}
+
+bool
+msk_reading_change(MskHostReading *self, const MskRecordScope *scope, MskRecordChanger changer,
+                   void *data)
+{
+    GError *error = NULL;
+    MskStoreResult result =
+        msk_records_change(self->context, &self->job->lease, scope, changer, data, NULL, &error);
+
+    return msk_reading_stored(self, result, &error);
+}
+
+MskGuestSearch
+msk_reading_search(const MskHostReading *self, const MskPlacement *placement)
+{
+    const MskKvmHost source = msk_host_as_source(self->host, placement);
+
+    return msk_guest_search(self->context->compute, NULL, self->hosts, &source, placement->uuid,
+                            MSK_SEARCH_QUICK);
 }
 
 MskVmState

@@ -5,9 +5,8 @@
  * steps of inventory.c share it. It belongs to one thread. */
 
 #include "engine/core/permit.h"
-#include "store/records/event.h"
-#include "store/records/kvm_hosts.h"
-#include "store/records/placements.h"
+#include "engine/core/records.h"
+#include "engine/libvirt/guest_search.h"
 
 typedef struct {
     const MskJob *job;
@@ -15,7 +14,8 @@ typedef struct {
     const MskKvmHosts *hosts;
     const MskKvmHost *host;
     MskPlacements known;
-    GPtrArray *guests; /* MskGuest: its domains */
+    GPtrArray *guests;  /* MskGuest: its domains */
+    GPtrArray *records; /* (nullable) MskInstanceRecord: read after those, also the ones at rest */
     /* (nullable) The first thing that keeps its instances from being protected. It is logged once,
      * and stored for `masakari-status doctor`. */
     char *problem;
@@ -44,6 +44,13 @@ bool msk_reading_stored(MskHostReading *self, MskStoreResult result, GError **er
             function((reading)->context->store, __VA_ARGS__, &store_error);                        \
         msk_reading_stored(reading, store_result, &store_error);                                   \
     })
+
+/** msk_reading_change: msk_records_change(). Returns: whether that is DONE. */
+bool msk_reading_change(MskHostReading *self, const MskRecordScope *scope, MskRecordChanger changer,
+                        void *data);
+
+/** msk_reading_search: asks the other hosts that can have received the instance. Blocks. */
+MskGuestSearch msk_reading_search(const MskHostReading *self, const MskPlacement *placement);
 
 /** msk_reading_state: asks the host again, as the listing can be some seconds old. Blocks.
  *  Returns: MSK_VM_OTHER without an answer. */

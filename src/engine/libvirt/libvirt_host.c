@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/libvirt/libvirt_host.h"
 
+#include "engine/libvirt/departure.h"
 #include "engine/libvirt/inventory.h"
 #include "engine/libvirt/libvirt_move.h"
 #include "engine/libvirt/libvirt_survey.h"
 #include "engine/libvirt/libvirt_work.h"
 #include "engine/libvirt/probes.h"
-#include "engine/libvirt/departure.h"
+#include "engine/planned/work_step.h"
 
 static void *
 open_probes(MskCompute *compute)
@@ -38,26 +39,18 @@ complete_stops(MskRecovery *recovery)
     }
     for (unsigned i = 0; overview.work != NULL && i < overview.work->len; i++) {
         const MskWork *work = g_ptr_array_index(overview.work, i);
-        g_auto(MskPlacements) rows = {0};
 
-        if (work->kind != MSK_WORK_STOP || work->cancelled_by != NULL ||
-            MSK_RECOVERY_STORE(recovery, msk_store_placements_of_host, recovery->host->uuid,
-                               &rows) != MSK_STORE_DONE) {
-            continue;
-        }
-        const MskWorkStep *step = g_ptr_array_index(work->steps, 0);
-        const MskPlacement *placement = msk_placement_find(rows.placements, step->instance_uuid);
+        if (work->kind == MSK_WORK_STOP && work->cancelled_by == NULL) {
+            const MskWorkStep *step = g_ptr_array_index(work->steps, 0);
+            const MskRecordScope scope = {.host_uuid = recovery->host->uuid,
+                                          .instance_uuid = step->instance_uuid};
 
-        if (placement != NULL) {
-            g_autoptr(MskPlacement) stopped = msk_placement_copy(placement);
-            const MskPlacementChange change = {placement, stopped, MSK_TOMBSTONE_NONE};
-
-            stopped->wish = MSK_GUEST_WANTED_STOPPED;
-            (void) MSK_RECOVERY_STORE(recovery, msk_store_placements_change, &recovery->ref,
-                                      &change, 1); /* IN_USE: it runs elsewhere */
+            if (!msk_recovery_change_in(recovery, &scope, msk_keep_off, NULL, NULL)) {
+                return false;
+            }
         }
     }
-    return !msk_recovery_is_stopped(recovery);
+    return true;
 }
 
 /* The host's record keeps instances from being placed or started there. */

@@ -3,11 +3,9 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
-#include "engine/core/recovery.h"
-#include "engine/libvirt/host_boot.h"
-#include "engine/libvirt/last_end.h"
+#include "engine/libvirt/arrival.h"
+#include "engine/libvirt/guest_facts.h"
 #include "engine/libvirt/probes.h"
-#include "engine/libvirt/relocation.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/host_states.h"
 #include "store/records/instance_records.h"
@@ -25,6 +23,7 @@ typedef struct {
     MskRecovery *recovery;
     const MskServer *server;
     MskObservation *details;
+    MskInstanceRecord *record;
     MskPlacements rows;
     MskKvmHosts hosts;
     const MskKvmHost *own;
@@ -34,6 +33,7 @@ typedef struct {
 static void
 clear_check(Check *self)
 {
+    msk_instance_record_free(self->record);
     msk_guest_search_clear(&self->search);
     msk_kvm_hosts_clear(&self->hosts);
     msk_placements_clear(&self->rows);
@@ -41,33 +41,7 @@ clear_check(Check *self)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Check, clear_check)
 
 static MskObserved
-stopped_by_owner(const Check *self)
-{
-    self->details->facts.wish = MSK_WISH_STOPPED;
-    return MSK_OBSERVED_OFF;
-}
-
-static MskRunState
-shown_state(const MskServer *server)
-{
-    return server->vm_state != MSK_VM_STOPPED        ? MSK_RUN_RUNNING
-           : server->stop_reason == MSK_STOP_FAILURE ? MSK_RUN_CRASHED
-           : server->stop_reason == MSK_STOP_ORDERED || server->stop_reason == MSK_STOP_SAVED
-               ? MSK_RUN_STOPPED
-               : MSK_RUN_UNKNOWN;
-}
-
-static bool
-read_facts(G_GNUC_UNUSED const MskRecoveryContext *context,
-           G_GNUC_UNUSED const MskInstanceRecord *record, const MskServer *server,
-           MskBackendFacts *ret)
-{
-    *ret = (MskBackendFacts){.shown = shown_state(server)};
-    return true;
-}
-
-static MskObserved
-undecided(const Check *self, const char *why)
+not_known_yet(const Check *self, const char *why)
 {
     g_set_error(&self->details->error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
                 "it is not known yet whether instance %s belongs to host %s: %s",
@@ -85,68 +59,59 @@ observe_arrival(const Check *self, const MskPlacement *placement, MskObserved fa
     MskTombstoneKind tombstone =
         msk_tombstone_find(self->rows.tombstones, self->own->uuid, placement->uuid);
     bool has_left_home =
-        placement->wish == MSK_GUEST_WANTED_RUNNING && at_home != NULL && at_home->error == NULL &&
+        placement->wish == MSK_WISH_RUNNING && at_home != NULL && at_home->error == NULL &&
         (at_home->server == NULL || at_home->server->stop_reason == MSK_STOP_MIGRATED);
-    MskStopReason reason = self->server->stop_reason;
-    /* If libvirtd has forgotten the crash, its notification counts unless it may be old. */
     bool has_run_here =
         self->server->vm_state != MSK_VM_STOPPED ||
-        (reason == MSK_STOP_FAILURE && (has_left_home || msk_has_ended_anew(tombstone, reason))) ||
-        (reason == MSK_STOP_UNKNOWN && tombstone == MSK_TOMBSTONE_NONE &&
-         self->recovery->incident == MSK_INCIDENT_DOWN);
+        (self->server->stop_reason == MSK_STOP_FAILURE && has_left_home) ||
+        (self->record->run.state == MSK_RUN_CRASHED &&
+         (tombstone != MSK_TOMBSTONE_EVACUATED || self->server->stop_reason == MSK_STOP_FAILURE));
 
     if (!has_run_here || self->recovery->incident == MSK_INCIDENT_HOST_BOOTED) {
         return moved(self->details, "it belongs to another host");
     }
     if (placement->target_uuid != NULL) {
-        return undecided(self, "its evacuation has not ended");
+        return not_known_yet(self, "its evacuation has not ended");
     }
     if (home != NULL && home->segment_uuid != NULL && !home->is_off &&
         (at_home == NULL || at_home->error != NULL)) {
-        return undecided(self, "the host on which it was last seen does not answer");
+        return not_known_yet(self, "the host on which it was last seen does not answer");
     }
-    g_autoptr(MskPlacement) arrived = msk_placement_moved(placement, self->own);
+    g_autoptr(MskPlacement) arrived = msk_placement_moved(placement, self->own->uuid);
     MskPlacementChange change = {placement, arrived, msk_arrival_tombstone(home, at_home)};
 
-    arrived->wish = MSK_GUEST_WANTED_RUNNING;
+    arrived->wish = MSK_WISH_RUNNING;
     return MSK_RECOVERY_STORE(self->recovery, msk_store_placements_change, &self->recovery->ref,
                               &change, 1) == MSK_STORE_DONE
                ? failure
-               : undecided(self, "its record has just changed");
+               : not_known_yet(self, "its record has just changed");
 }
 
 static MskObserved
-compare_with_placement(const Check *self, const MskInstanceQuery *query, MskObserved failure)
+compare_with_placement(const Check *self, MskObserved failure)
 {
     const MskPlacement *placement = msk_placements_first(&self->rows);
     bool is_off = self->server->vm_state == MSK_VM_STOPPED;
 
-    if (placement == NULL && is_off &&
+    if (placement == NULL && is_off && !msk_has_failed_unseen(self->record) &&
         msk_tombstone_find(self->rows.tombstones, self->own->uuid, self->server->uuid) !=
             MSK_TOMBSTONE_NONE) {
         return MSK_OBSERVED_DELETED;
     }
     if (placement == NULL) {
         return self->rows.tombstones->len == 0 ? failure
-                                               : undecided(self, "the host was not read yet");
+                                               : not_known_yet(self, "the host was not read yet");
     }
     bool is_home = g_str_equal(placement->host_uuid, self->own->uuid);
 
     if (!is_home && !self->own->is_registered) {
-        return undecided(self, "the host was not read yet");
+        return not_known_yet(self, "the host was not read yet");
     }
     if (placement->target_uuid != NULL &&
         (is_home || g_str_equal(placement->target_uuid, self->own->uuid))) {
-        return undecided(self, "its evacuation has not ended");
+        return not_known_yet(self, "its evacuation has not ended");
     }
-    if (!is_home) {
-        return observe_arrival(self, placement, failure);
-    }
-    /* libvirt forgets why a domain is off, and a monitor's notification can be old. */
-    return placement->wish == MSK_GUEST_WANTED_STOPPED && is_off &&
-                   self->server->stop_reason == MSK_STOP_UNKNOWN && !query->stopped_by_recovery
-               ? stopped_by_owner(self)
-               : failure;
+    return is_home ? failure : observe_arrival(self, placement, failure);
 }
 
 /* A host that has only just died delays the search by its time-out, and the owner can act
@@ -163,7 +128,7 @@ is_unchanged(const Check *self)
 
     if (now != NULL && (now->vm_state != self->server->vm_state ||
                         now->stop_reason != self->server->stop_reason)) {
-        (void) undecided(self, "its state has just changed");
+        (void) not_known_yet(self, "its state has just changed");
     }
     return *error == NULL;
 }
@@ -184,27 +149,26 @@ forget_ended_outages(const Check *self)
     }
 }
 
+/* Whether a migration that no engine has seen may be the reason why the domain is off. */
 static bool
 may_have_left_unseen(const Check *self, const MskInstanceQuery *query)
 {
     const MskPlacement *placement = msk_placements_first(&self->rows);
-    g_autoptr(MskInstanceRecord) record = NULL;
 
-    if (placement != NULL && placement->is_presumed && !query->started_by_recovery &&
-        self->server->stop_reason == MSK_STOP_UNKNOWN &&
-        msk_recovery_read_instance(self->recovery, NULL, self->server->uuid, &record)) {
-        return record == NULL || !record->ran_until_boot;
+    if (query->started_by_recovery || self->server->stop_reason != MSK_STOP_UNKNOWN) {
+        return false;
     }
-    return self->recovery->incident == MSK_INCIDENT_HOST_BOOTED && self->own->has_monitor &&
-           !query->started_by_recovery && self->server->stop_reason == MSK_STOP_UNKNOWN &&
+    if (placement != NULL && placement->is_presumed) {
+        return self->record->run.state != MSK_RUN_HOST_DOWN;
+    }
+    return self->recovery->incident == MSK_INCIDENT_HOST_BOOTED &&
            (placement == NULL || placement->last_seen != MSK_LAST_SEEN_CRASHED) &&
-           msk_recovery_read_instance(self->recovery, NULL, self->server->uuid, &record) &&
-           msk_is_unexplained_since_boot(self->own, record);
+           msk_is_unexplained_since_boot(self->own, self->record);
 }
 
-/* Returns: (transfer full) (nullable) why the instance may belong to another host. */
+/* Returns: (transfer full) (nullable) why a silent host may run the instance. */
 static char *
-find_other_claim(const Check *self)
+find_silent_host(const Check *self)
 {
     const MskKvmHost source = msk_host_as_source(self->own, msk_placements_first(&self->rows));
 
@@ -214,114 +178,8 @@ find_other_claim(const Check *self)
         if (msk_sighting_may_hide_since_boot(one, &source)) {
             return msk_sighting_describe_silence(one, false);
         }
-        if (one->host->segment_uuid != NULL &&
-            msk_has_unseen_stop(self->recovery->context->store, one->host, one->server,
-                                self->rows.tombstones)) {
-            return g_strdup_printf("it was stopped on host %s, which was not read since",
-                                   one->host->name);
-        }
     }
     return NULL;
-}
-
-/* From now on it belongs to @host, where it was stopped. */
-static MskObserved
-follow_later_stop(const Check *self, const MskKvmHost *host)
-{
-    const MskPlacement *placement = msk_placements_first(&self->rows);
-
-    if (placement == NULL || placement->target_uuid != NULL ||
-        !g_str_equal(placement->host_uuid, self->own->uuid)) {
-        return stopped_by_owner(self);
-    }
-    g_autoptr(MskPlacement) after = msk_placement_moved(placement, host);
-    MskPlacementChange change = {placement, after, MSK_TOMBSTONE_CRASHED};
-
-    after->wish = MSK_GUEST_WANTED_STOPPED;
-    after->last_seen = MSK_LAST_SEEN_OFF;
-    return MSK_RECOVERY_STORE(self->recovery, msk_store_placements_change, &self->recovery->ref,
-                              &change, 1) == MSK_STORE_DONE
-               ? stopped_by_owner(self)
-               : undecided(self, "its record has just changed");
-}
-
-/* The instance has crashed here, and runs nowhere.
- * Returns: @failure, unless its owner may have started and stopped it on another host since. */
-static MskObserved
-compare_with_stops(const Check *self, MskObserved failure)
-{
-    MskStore *store = self->recovery->context->store;
-    const MskPlacement *placement = msk_placements_first(&self->rows);
-    g_autoptr(GPtrArray) records = NULL;
-    const MskKvmHost *awaited = NULL;
-
-    if (msk_store_kvm_instance_records(store, self->server->uuid, &records,
-                                       &self->details->error) != MSK_STORE_DONE) {
-        return MSK_OBSERVED_UNKNOWN;
-    }
-    for (unsigned i = 0; i < self->hosts.hosts->len; i++) {
-        const MskKvmHost *host = g_ptr_array_index(self->hosts.hosts, i);
-        const MskSighting *one = msk_guest_search_find(&self->search, host->uuid);
-        const MskServer *there = one != NULL ? one->server : NULL;
-        bool is_silent = one == NULL || one->error != NULL;
-        bool may_be_stopped = there != NULL && (there->stop_reason == MSK_STOP_ORDERED ||
-                                                there->stop_reason == MSK_STOP_UNKNOWN);
-
-        if (host == self->own || host->segment_uuid == NULL || (!is_silent && !may_be_stopped)) {
-            continue;
-        }
-        MskLastEnd last = msk_last_end(records, self->own->uuid, host->uuid, self->hosts.now);
-        bool is_home = placement != NULL && g_str_equal(placement->host_uuid, host->uuid);
-
-        if ((last == MSK_LAST_END_STOP &&
-             msk_tombstone_find(self->rows.tombstones, host->uuid, self->server->uuid) ==
-                 MSK_TOMBSTONE_NONE) ||
-            (last == MSK_LAST_END_PRESUMED_STOP && !is_home &&
-             msk_has_unseen_stop(store, host, there, self->rows.tombstones))) {
-            return follow_later_stop(self, host);
-        }
-        awaited = last == MSK_LAST_END_AWAITED && may_be_stopped ? host : awaited;
-    }
-    if (awaited == NULL) {
-        return failure;
-    }
-    g_autofree char *why = g_strdup_printf(
-        "its crash was reported late, and the monitor of host %s may yet report a later stop",
-        awaited->name);
-
-    return undecided(self, why);
-}
-
-/* The same for an instance that went down with this host, at a time that nothing tells. A host that
- * answers shows such a stop to the inventory. */
-static MskObserved
-compare_with_silent_stops(const Check *self, MskObserved failure)
-{
-    const MskInstanceRecord *own = self->recovery->instance;
-    MskRecordTime booted_at = msk_booted_at(&self->own->last);
-    int64_t ran_us = own->ran_at.wall_us != 0 || booted_at.us == 0
-                         ? own->ran_at.wall_us
-                         : msk_to_wall(booted_at, own->ahead_us).wall_us;
-    g_autoptr(GPtrArray) records = NULL;
-
-    if (msk_store_kvm_instance_records(self->recovery->context->store, self->server->uuid, &records,
-                                       &self->details->error) != MSK_STORE_DONE) {
-        return MSK_OBSERVED_UNKNOWN;
-    }
-    for (unsigned i = 0; i < records->len && ran_us != 0; i++) {
-        const MskInstanceRecord *record = g_ptr_array_index(records, i);
-        const MskKvmHost *host = msk_kvm_hosts_find(&self->hosts, record->host_uuid);
-        const MskSighting *one = msk_guest_search_find(&self->search, record->host_uuid);
-
-        if (host != NULL && host != self->own && host->segment_uuid != NULL &&
-            (one == NULL || one->error != NULL) && record->state == MSK_AT_REST &&
-            record->stopped_at.wall_us > ran_us + MSK_CLOCK_SKEW_US &&
-            msk_tombstone_find(self->rows.tombstones, host->uuid, record->uuid) ==
-                MSK_TOMBSTONE_NONE) {
-            return follow_later_stop(self, host);
-        }
-    }
-    return failure;
 }
 
 /* Returns: @failure, which calls for a restart, if the instance may start on this host. */
@@ -334,7 +192,9 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
 
     if (msk_store_kvm_hosts(store, &self.hosts, &details->error) != MSK_STORE_DONE ||
         msk_store_placements_of_instance(store, self.server->uuid, &self.rows, &details->error) !=
-            MSK_STORE_DONE) {
+            MSK_STORE_DONE ||
+        msk_store_instance_record(store, recovery->host->uuid, self.server->uuid, &self.record,
+                                  &details->error) != MSK_STORE_DONE) {
         return MSK_OBSERVED_UNKNOWN;
     }
     self.own = msk_kvm_hosts_find(&self.hosts, recovery->host->uuid);
@@ -342,7 +202,7 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
         return moved(details, "its host was removed");
     }
     if (self.own->is_off) {
-        return undecided(&self, "the host is taken for dead, and may be being evacuated");
+        return not_known_yet(&self, "the host is taken for dead, and may be being evacuated");
     }
     bool is_in_doubt = may_have_left_unseen(&self, query);
 
@@ -359,25 +219,19 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
     /* The engine forgets a removed host within a minute. */
     if (self.search.runs != NULL && self.search.runs->host->segment_uuid == NULL &&
         self.server->vm_state != MSK_VM_STOPPED) {
-        return undecided(&self, "it also runs on a removed host, which may be the same machine");
+        return not_known_yet(&self,
+                             "it also runs on a removed host, which may be the same machine");
     }
     if (self.search.runs != NULL) {
         return moved(details, "it runs on another host");
     }
-    bool has_stayed_off = self.server->vm_state == MSK_VM_STOPPED && !query->started_by_recovery;
-    MskObserved observed = failure;
+    MskObserved observed = compare_with_placement(&self, failure);
+    g_autofree char *claim = observed == failure && is_in_doubt ? find_silent_host(&self) : NULL;
 
-    if (has_stayed_off && recovery->incident == MSK_INCIDENT_DOWN) {
-        observed = compare_with_stops(&self, failure);
-    } else if (has_stayed_off && recovery->incident == MSK_INCIDENT_HOST_BOOTED) {
-        observed = compare_with_silent_stops(&self, failure);
-    }
-    if (observed == failure) {
-        observed = compare_with_placement(&self, query, failure);
-    }
-    g_autofree char *claim = observed == failure && is_in_doubt ? find_other_claim(&self) : NULL;
+    details->facts =
+        msk_guest_facts(msk_placement_on(&self.rows, self.own->uuid), self.record, self.server);
 
-    return claim != NULL ? undecided(&self, claim) : observed;
+    return claim != NULL ? not_known_yet(&self, claim) : observed;
 }
 
 /* ---- its state --------------------------------------------------------------------------- */
@@ -403,8 +257,7 @@ observe_missing(const MskRecovery *recovery, MskObservation *details)
 /* An open `instance stop` decides whether this failure has completed it; see planned/work_step.c.
  */
 static MskObserved
-observe_open_stop(const MskRecovery *recovery, const char *uuid, MskObserved otherwise,
-                  MskObservation *details)
+observe_open_stop(const MskRecovery *recovery, const char *uuid, MskObservation *details)
 {
     g_auto(MskHostOverview) overview = {0};
 
@@ -420,7 +273,7 @@ observe_open_stop(const MskRecovery *recovery, const char *uuid, MskObserved oth
             return MSK_OBSERVED_BUSY;
         }
     }
-    return otherwise;
+    return MSK_OBSERVED_OFF;
 }
 
 static MskObserved
@@ -431,14 +284,14 @@ observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObserva
     if (reason == MSK_STOP_MIGRATED || reason == MSK_STOP_SAVED) {
         return moved(details, "it was migrated, saved or reverted to a snapshot");
     }
-    details->facts = (MskBackendFacts){.shown = shown_state(query->server)};
-    if (reason == MSK_STOP_ORDERED && !query->stopped_by_recovery) {
-        return MSK_OBSERVED_OFF;
+    if (reason == MSK_STOP_ORDERED && !query->stopped_by_recovery &&
+        recovery->incident != MSK_INCIDENT_HOST_BOOTED) {
+        details->facts = (MskBackendFacts){.wish = MSK_WISH_STOPPED, .shown = MSK_RUN_STOPPED};
+        return MSK_OBSERVED_OFF; /* no other host needs to be asked about that */
     }
-    MskObserved failure = MSK_OBSERVED_OFF;
-    MskObserved observed = observe_open_stop(recovery, query->server->uuid, failure, details);
+    MskObserved observed = observe_open_stop(recovery, query->server->uuid, details);
 
-    return observed == failure ? confirm(recovery, query, failure, details) : observed;
+    return observed == MSK_OBSERVED_OFF ? confirm(recovery, query, observed, details) : observed;
 }
 
 static MskObserved
@@ -469,6 +322,20 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
     return MSK_OBSERVED_RUNNING;
 }
 
+static bool
+read_facts(const MskRecoveryContext *context, const MskInstanceRecord *record,
+           const MskServer *server, MskBackendFacts *ret)
+{
+    g_auto(MskPlacements) rows = {0};
+
+    if (msk_store_placements_of_instance(context->store, record->uuid, &rows, NULL) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    *ret = msk_guest_facts(msk_placement_on(&rows, record->host_uuid), record, server);
+    return true;
+}
+
 static MskResumeStep
 resume_step(MskRecovery *recovery, const MskServer *server, MskObservation *details)
 {
@@ -492,14 +359,19 @@ resume_step(MskRecovery *recovery, const MskServer *server, MskObservation *deta
     if (self.own == NULL) {
         return MSK_RESUME_NOT_PAUSED; /* its host was removed */
     }
-    /* An operator may have started it on another host meanwhile. */
+    /* If it has run on another host meanwhile, this process would corrupt its disks. */
     self.search = msk_guest_search(recovery->context->compute, NULL, &self.hosts, self.own,
                                    server->uuid, MSK_SEARCH_QUICK);
     for (unsigned i = 0; i < self.search.sightings->len; i++) {
         const MskSighting *one = &g_array_index(self.search.sightings, MskSighting, i);
+        g_autoptr(MskInstanceRecord) there = NULL;
 
-        if (one->host->segment_uuid != NULL &&
-            msk_has_unseen_stop(store, one->host, one->server, self.rows.tombstones)) {
+        if (one->host->segment_uuid != NULL && one->server != NULL &&
+            (msk_store_instance_record(store, one->host->uuid, server->uuid, &there,
+                                       &details->error) != MSK_STORE_DONE ||
+             msk_has_run_unseen(
+                 msk_tombstone_find(self.rows.tombstones, one->host->uuid, server->uuid), there,
+                 one->server))) {
             return MSK_RESUME_WAIT;
         }
     }

@@ -2,8 +2,10 @@
 #include "engine/libvirt/libvirt_move.h"
 
 #include "base/error.h"
-#include "engine/core/records.h"
-#include "engine/libvirt/relocation.h"
+#include "engine/libvirt/guest_facts.h"
+#include "engine/libvirt/run_correction.h"
+#include "engine/libvirt/target_fate.h"
+#include "engine/planned/work_step.h"
 #include "engine/settings/time_limits.h"
 
 #define LOG_NAME "masakari.engine.manager"
@@ -29,7 +31,8 @@ typedef struct {
     MskPlacements rows;
     const MskPlacement *placement; /* (nullable) */
     const MskKvmHost *source;      /* (nullable) */
-    bool is_unexplained;           /* the source has booted in between; see guest_search.h */
+    MskShould should;
+    bool is_unexplained; /* the source has booted in between; see guest_search.h */
     MskGuestSearch search;
 } Try;
 
@@ -79,12 +82,20 @@ read_record(const Move *self, Try *try)
     try->source = msk_kvm_hosts_find(&try->hosts, recovery->host->uuid);
     g_autoptr(MskInstanceRecord) record = NULL;
 
-    try->is_unexplained =
-        try->source != NULL && try->source->last.outage_before_boot != 0 &&
-        try->placement != NULL && try->placement->last_seen != MSK_LAST_SEEN_CRASHED &&
-        msk_recovery_read_instance(recovery, NULL, self->row->instance_uuid, &record) &&
-        msk_is_unexplained_since_boot(try->source, record);
-    return !msk_recovery_is_stopped(recovery);
+    if (!msk_recovery_read_instance(recovery, NULL, self->row->instance_uuid, &record)) {
+        return false;
+    }
+    try->should =
+        msk_guest_should_run(msk_placement_on(&try->rows, recovery->host->uuid), record, NULL);
+    if (try->should == MSK_SHOULD_UNDECIDED) { /* move_round.c notes that on its new host */
+        self->row->wish = MSK_WISH_STOPPED;
+        self->row->off_cause = MSK_OFF_UNDECIDED;
+    }
+    try->is_unexplained = try->source != NULL && try->source->last.outage_before_boot != 0 &&
+                          try->placement != NULL &&
+                          try->placement->last_seen != MSK_LAST_SEEN_CRASHED &&
+                          msk_is_unexplained_since_boot(try->source, record);
+    return true;
 }
 
 /* Returns: (transfer full) (nullable) why the instance may be running on a host that is silent. */
@@ -109,35 +120,6 @@ find_blocker(const Try *try)
 
         if (is_target ? one->error != NULL && !host->is_off : may_hide) {
             return msk_sighting_describe_silence(one, is_target);
-        }
-    }
-    return NULL;
-}
-
-static MskTargetFate
-read_target_fate(const Move *self, const Try *try)
-{
-    const MskSighting *there = msk_guest_search_find(&try->search, try->placement->target_uuid);
-
-    return there != NULL && there->error == NULL
-               ? msk_target_fate(self->recovery->context->store, try->placement, there->host,
-                                 there->server, try->rows.tombstones)
-               : MSK_TARGET_UNTOUCHED;
-}
-
-/* Returns: (nullable) a host on which the instance has run unseen, and was stopped by its owner. */
-static const MskKvmHost *
-find_owners_stop(const Move *self, const Try *try)
-{
-    MskStore *store = self->recovery->context->store;
-
-    for (unsigned i = 0; i < try->search.sightings->len; i++) {
-        const MskSighting *one = &g_array_index(try->search.sightings, MskSighting, i);
-        bool is_target = g_strcmp0(one->host->uuid, try->placement->target_uuid) == 0;
-
-        if (is_target ? read_target_fate(self, try) == MSK_TARGET_STOPPED
-                      : msk_has_unseen_stop(store, one->host, one->server, try->rows.tombstones)) {
-            return one->host;
         }
     }
     return NULL;
@@ -177,25 +159,40 @@ store_target(const Move *self, Try *try, const MskTarget *host)
     g_autoptr(MskPlacement) after = msk_placement_copy(try->placement);
 
     set_text(&after->target_uuid, host != NULL ? host->uuid : NULL);
+    /* The source may have reported a start since its last reading. */
+    after->wish = try->should == MSK_SHOULD_RUN ? MSK_WISH_RUNNING : after->wish;
     return msk_placement_differs(try->placement, after) ? store(self, try, after) : MSK_STORE_DONE;
 }
 
-/* From now on the instance belongs to @host. */
-static MskOutcome
-succeed(Move *self, Try *try, const MskKvmHost *host, MskGuestWish wish)
+/* Returns: false when the recovery was stopped. */
+static bool
+change_record(const Move *self, const char *host_uuid, MskRecordChanger changer)
 {
-    g_autoptr(MskPlacement) after = msk_placement_moved(try->placement, host);
+    const MskRecordScope scope = {.host_uuid = host_uuid,
+                                  .instance_uuid = self->row->instance_uuid};
+
+    return msk_recovery_change_in(self->recovery, &scope, changer, NULL, NULL);
+}
+
+/* From now on the instance belongs to @host. @last_seen: its domain there. */
+static MskOutcome
+succeed(Move *self, Try *try, const MskKvmHost *host, MskWish wish, MskLastSeen last_seen)
+{
+    g_autoptr(MskPlacement) after = msk_placement_moved(try->placement, host->uuid);
 
     after->wish = wish;
+    after->last_seen = last_seen;
     MskStoreResult result = store(self, try, after);
 
     if (result != MSK_STORE_DONE) {
         return try_again_unless_stopped(self, result);
     }
+    if (!change_record(self, try->source->uuid, msk_outdate_run)) {
+        return MSK_STOPPED;
+    }
     set_text(&self->row->dest_host, host->name);
     return msk_move_end(self->row, MSK_MOVE_SUCCEEDED,
-                        wish == MSK_GUEST_WANTED_RUNNING ? NULL
-                                                         : "The instance was off, and still is");
+                        wish == MSK_WISH_RUNNING ? NULL : "The instance was off, and still is");
 }
 
 /* The inventory, or an engine that died before it stored the end of the move, has recorded that. */
@@ -213,10 +210,9 @@ end_departed(const Move *self, const Try *try)
                             "The instance belongs to another host, which does not answer.");
     }
     set_text(&self->row->dest_host, home->name);
-    return msk_move_end(self->row, MSK_MOVE_SUCCEEDED,
-                        try->placement->wish == MSK_GUEST_WANTED_RUNNING
-                            ? NULL
-                            : "The instance is off on its new host");
+    return msk_move_end(
+        self->row, MSK_MOVE_SUCCEEDED,
+        try->placement->wish == MSK_WISH_RUNNING ? NULL : "The instance is off on its new host");
 }
 
 /* ---- where it goes ----------------------------------------------------------------------- */
@@ -247,7 +243,7 @@ has_member(const GPtrArray *guests, const MskGroup *group, const char *own_uuid)
     for (unsigned i = 0; i < guests->len; i++) {
         const MskPlacement *guest = g_ptr_array_index(guests, i);
 
-        if (guest->wish == MSK_GUEST_WANTED_RUNNING && !g_str_equal(guest->uuid, own_uuid) &&
+        if (guest->wish == MSK_WISH_RUNNING && !g_str_equal(guest->uuid, own_uuid) &&
             g_ptr_array_find_with_equal_func(group->members, guest->uuid, g_str_equal, NULL)) {
             return true;
         }
@@ -360,15 +356,16 @@ undefine(const Move *self, const Try *try, const char *host)
     }
 }
 
-/* Returns: false when the recovery was stopped. */
-static bool
-void_old_crash(const Move *self, const MskSighting *target)
+/* The instance is defined on @target, and is not started. */
+static MskOutcome
+leave_off(Move *self, Try *try, const MskSighting *target)
 {
-    const MskRecordScope scope = {.host_uuid = target->host->uuid,
-                                  .instance_uuid = self->row->instance_uuid};
+    bool is_undecided = try->should == MSK_SHOULD_UNDECIDED;
+    /* Its domain from an earlier stay may still show a crash, which must not start it. */
+    bool shows_crash = target->server != NULL && target->server->stop_reason == MSK_STOP_FAILURE;
 
-    return target->server == NULL || target->server->stop_reason != MSK_STOP_FAILURE ||
-           msk_recovery_change_in(self->recovery, &scope, msk_void_old_crash, NULL, NULL);
+    return succeed(self, try, target->host, is_undecided ? MSK_WISH_UNKNOWN : MSK_WISH_STOPPED,
+                   shows_crash ? MSK_LAST_SEEN_CRASHED : MSK_LAST_SEEN_OFF);
 }
 
 static MskOutcome
@@ -382,8 +379,12 @@ bring_up(Move *self, Try *try, MskTarget *target)
     bool was_there =
         sighting->server != NULL && g_strcmp0(try->placement->target_uuid, target->uuid) != 0 &&
         msk_tombstone_find(try->rows.tombstones, target->uuid, ref.uuid) == MSK_TOMBSTONE_NONE;
+
+    if (g_strcmp0(try->placement->target_uuid, target->uuid) != 0 &&
+        !change_record(self, target->uuid, msk_outdate_run)) {
+        return MSK_STOPPED;
+    }
     MskStoreResult result = store_target(self, try, target);
-    MskGuestWish wish = try->placement->wish;
 
     if (result != MSK_STORE_DONE) {
         return try_again_unless_stopped(self, result);
@@ -394,31 +395,29 @@ bring_up(Move *self, Try *try, MskTarget *target)
     MskActResult sent = act(self, MSK_ACT_DEFINE, try, ref.host, &error);
     bool is_defined = sent == MSK_ACT_SENT;
 
-    if (is_defined && wish != MSK_GUEST_WANTED_RUNNING) {
-        return void_old_crash(self, sighting)
-                   ? succeed(self, try, sighting->host, MSK_GUEST_WANTED_STOPPED)
-                   : MSK_STOPPED;
+    if (is_defined && try->should != MSK_SHOULD_RUN) {
+        return leave_off(self, try, sighting);
     }
     if (is_defined) {
         sent = act(self, MSK_ACT_START, try, ref.host, &error);
     }
-    /* The next end there is a new one, even if it looks like that of an earlier stay. */
-    if (sent == MSK_ACT_SENT &&
-        msk_tombstone_find(try->rows.tombstones, target->uuid, ref.uuid) != MSK_TOMBSTONE_NONE) {
-        result =
-            MSK_RECOVERY_STORE(self->recovery, msk_store_tombstone_change, &self->recovery->ref,
-                               target->uuid, ref.uuid, MSK_TOMBSTONE_NONE);
-        return try_again_unless_stopped(self, result);
+    /* libvirt answers when the process runs. What its owner does with it from now on, such as
+     * destroying and undefining it, is no concern of this move. */
+    if (sent == MSK_ACT_SENT) {
+        return succeed(self, try, sighting->host, MSK_WISH_RUNNING, MSK_LAST_SEEN_ON);
     }
-    if (sent != MSK_ACT_FAILED) { /* the next try finds it running, or finds what has changed */
-        return sent == MSK_ACT_SENT      ? MSK_DONE
-               : sent == MSK_ACT_REFUSED ? wait_a_moment(self)
-                                         : MSK_STOPPED;
+    if (sent != MSK_ACT_FAILED) { /* the next try finds what has changed */
+        return sent == MSK_ACT_REFUSED ? wait_a_moment(self) : MSK_STOPPED;
     }
     set_text(&row->message, error->message);
     /* A definition that took effect after its clean-up would pass for the owner's. */
     if (!is_defined && error->code == MSK_ERROR_UNAVAILABLE &&
         !msk_recovery_pause(self->recovery, MSK_SETTLE_US)) {
+        return MSK_STOPPED;
+    }
+    /* It may run there now, so the source can only have later runs of it. */
+    if (is_defined && error->code == MSK_ERROR_UNAVAILABLE &&
+        !change_record(self, try->source->uuid, msk_outdate_run)) {
         return MSK_STOPPED;
     }
     /* These can pass, such as a disk that the storage still has locked. */
@@ -549,28 +548,26 @@ try_once(Move *self)
                                   msk_recovery_read(self->recovery).request_id, &try.hosts,
                                   try.source, try.placement->uuid, MSK_SEARCH_THOROUGH);
     const MskSighting *runs = try.search.runs;
-    const MskKvmHost *stopped_on = runs == NULL ? find_owners_stop(self, &try) : NULL;
+    const MskSighting *there = msk_guest_search_find(&try.search, try.placement->target_uuid);
+    MskTargetFate fate = runs == NULL
+                             ? msk_target_fate(self->recovery->context->store, &try.rows, there)
+                             : MSK_TARGET_UNTOUCHED;
 
     if (runs != NULL && runs->server->vm_state != MSK_VM_OTHER) {
-        return succeed(self, &try, runs->host, MSK_GUEST_WANTED_RUNNING);
+        return succeed(self, &try, runs->host, MSK_WISH_RUNNING, MSK_LAST_SEEN_ON);
     }
-    if (stopped_on != NULL) {
-        return succeed(self, &try, stopped_on, MSK_GUEST_WANTED_STOPPED);
-    }
-    MskTargetFate fate = runs == NULL ? read_target_fate(self, &try) : MSK_TARGET_UNTOUCHED;
-
     if (fate == MSK_TARGET_DELETED) {
         return try_again_unless_stopped(self, store(self, &try, NULL));
     }
-    if (fate == MSK_TARGET_FAILED) {
-        return succeed(self, &try, msk_kvm_hosts_find(&try.hosts, try.placement->target_uuid),
-                       MSK_GUEST_WANTED_RUNNING);
+    if (fate != MSK_TARGET_UNTOUCHED && there != NULL && there->error == NULL) {
+        return succeed(self, &try, there->host,
+                       fate == MSK_TARGET_FAILED ? MSK_WISH_RUNNING : MSK_WISH_STOPPED,
+                       MSK_LAST_SEEN_OFF);
     }
-    if (fate == MSK_TARGET_LEFT && try.placement->wish != MSK_GUEST_WANTED_RUNNING) {
-        g_autoptr(MskPlacement) wanted = msk_placement_copy(try.placement);
-
-        wanted->wish = MSK_GUEST_WANTED_RUNNING;
-        return try_again_unless_stopped(self, store(self, &try, wanted));
+    /* Its target has reported the stop, and has died since. It goes to the next host, off. */
+    if (fate == MSK_TARGET_STOPPED && try.should != MSK_SHOULD_STAY_OFF) {
+        return change_record(self, try.source->uuid, msk_keep_off) ? wait_a_moment(self)
+                                                                   : MSK_STOPPED;
     }
     if (safe != MSK_DONE) {
         return safe;

@@ -5,11 +5,11 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
-#include "engine/libvirt/inventory.h"
+#include "engine/libvirt/guest_facts.h"
 #include "engine/plan/instance_rules.h"
 #include "libvirt/domain_xml.h"
+#include "store/records/instance_records.h"
 #include "store/records/kvm_hosts.h"
-#include "store/records/placements.h"
 
 /* ---- instances --------------------------------------------------------------------------- */
 
@@ -80,7 +80,7 @@ add_stored_metadata(const MskInstanceRules *rules, const MskPlacement *guest, Ms
 
 /* @guest: (transfer full) */
 static MskInstance *
-new_instance(const MskInstanceRules *rules, MskPlacement *guest)
+new_instance(const MskInstanceRules *rules, MskPlacement *guest, bool should_run)
 {
     g_autoptr(MskServer) server = msk_server_new(guest->uuid);
     g_auto(MskDefinition) definition = msk_definition_parse(guest->definition, server->metadata);
@@ -89,7 +89,7 @@ new_instance(const MskInstanceRules *rules, MskPlacement *guest)
         .uuid = guest->uuid,
         .name = guest->name,
         .size = guest->memory_mib,
-        .should_run = guest->wish == MSK_GUEST_WANTED_RUNNING,
+        .should_run = should_run,
         .record = guest,
         .free_record = (GDestroyNotify) msk_placement_free,
     };
@@ -115,16 +115,23 @@ list_instances(const MskRecoveryContext *context, const char *host_uuid, GError 
 {
     g_auto(MskInstanceRules) rules = msk_instance_rules(context->settings);
     g_auto(MskPlacements) rows = {0};
+    g_autoptr(GPtrArray) records = NULL;
 
-    if (msk_store_placements_of_host(context->store, host_uuid, &rows, error) != MSK_STORE_DONE) {
+    if (msk_store_placements_of_host(context->store, host_uuid, &rows, error) != MSK_STORE_DONE ||
+        msk_store_instance_records(context->store, host_uuid, &records, error) != MSK_STORE_DONE) {
         return NULL;
     }
     GPtrArray *instances = g_ptr_array_new_with_free_func((GDestroyNotify) msk_instance_free);
 
     for (unsigned i = rows.placements->len; i > 0; i--) {
-        if (((const MskPlacement *) g_ptr_array_index(rows.placements, i - 1))->is_protected) {
+        const MskPlacement *placement = g_ptr_array_index(rows.placements, i - 1);
+        MskShould should =
+            msk_guest_should_run(placement, msk_down_find(records, placement->uuid), NULL);
+
+        if (placement->is_protected) {
             g_ptr_array_add(instances,
-                            new_instance(&rules, g_ptr_array_steal_index(rows.placements, i - 1)));
+                            new_instance(&rules, g_ptr_array_steal_index(rows.placements, i - 1),
+                                         should == MSK_SHOULD_RUN));
         }
     }
     return instances;
@@ -163,13 +170,11 @@ msk_libvirt_residents(const MskRecoveryContext *context, const char *host, GErro
         const MskPlacement record = {.uuid = server->uuid,
                                      .name = server->name,
                                      .definition = guest->definition,
-                                     .wish = server->vm_state != MSK_VM_STOPPED
-                                                 ? MSK_GUEST_WANTED_RUNNING
-                                                 : MSK_GUEST_WISH_UNKNOWN,
                                      .memory_mib = server->memory_mib,
                                      .autostart = guest->autostart};
 
-        g_ptr_array_add(instances, new_instance(&rules, msk_placement_copy(&record)));
+        g_ptr_array_add(instances, new_instance(&rules, msk_placement_copy(&record),
+                                                server->vm_state != MSK_VM_STOPPED));
     }
     return instances;
 }
@@ -243,13 +248,10 @@ add_unrecorded(MskStore *store, const MskInstanceRules *rules, MskTarget *host,
         }
         MskPlacement *record = g_new0(MskPlacement, 1);
 
-        *record =
-            (MskPlacement){.uuid = g_strdup(server->uuid),
-                           .name = g_strdup(server->name),
-                           .definition = g_strdup(guest->definition),
-                           .wish = server->vm_state != MSK_VM_STOPPED ? MSK_GUEST_WANTED_RUNNING
-                                                                      : MSK_GUEST_WISH_UNKNOWN};
-        MskInstance *instance = new_instance(rules, record);
+        *record = (MskPlacement){.uuid = g_strdup(server->uuid),
+                                 .name = g_strdup(server->name),
+                                 .definition = g_strdup(guest->definition)};
+        MskInstance *instance = new_instance(rules, record, server->vm_state != MSK_VM_STOPPED);
 
         instance->is_transient = server->is_transient;
         if (instance->obstacle == MSK_REASON_NONE) {

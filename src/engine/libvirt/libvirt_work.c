@@ -3,9 +3,8 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
-#include "engine/core/records.h"
 #include "engine/libvirt/libvirt_survey.h"
-#include "engine/libvirt/relocation.h"
+#include "engine/libvirt/run_correction.h"
 #include "engine/settings/time_limits.h"
 
 #define LOG_NAME "masakari.engine.work"
@@ -73,7 +72,7 @@ runs_on_target(const MskRecoveryContext *context, const MskWorkStep *step)
 static bool
 is_crashed(const MskServer *server, const MskPlacement *placement)
 {
-    if (placement == NULL || placement->wish != MSK_GUEST_WANTED_RUNNING) {
+    if (placement == NULL || placement->wish != MSK_WISH_RUNNING) {
         return placement == NULL && server->stop_reason == MSK_STOP_FAILURE;
     }
     return server->stop_reason == MSK_STOP_FAILURE ||
@@ -99,14 +98,14 @@ observe_absent(const MskRecoveryContext *context, const MskWorkStep *step, const
         ret->kind = MSK_SEEN_ELSEWHERE;
         ret->host = g_strdup(known.home->name);
     } else if (server != NULL && server->stop_reason == MSK_STOP_MIGRATED &&
-               known.placement != NULL && known.placement->wish == MSK_GUEST_WANTED_RUNNING) {
+               known.placement != NULL && known.placement->wish == MSK_WISH_RUNNING) {
         see(ret, MSK_SEEN_UNKNOWN, "it has just been migrated to another host");
     } else if (server != NULL) {
         /* A boot that no engine has noticed yet would be followed by its start. */
         bool is_to_keep_off = step->action >= MSK_STEP_SHUT_DOWN &&
                               step->state == MSK_STEP_PENDING &&
                               server->stop_reason == MSK_STOP_UNKNOWN && known.placement != NULL &&
-                              known.placement->wish == MSK_GUEST_WANTED_RUNNING;
+                              known.placement->wish == MSK_WISH_RUNNING;
 
         see(ret,
             is_to_keep_off || is_crashed(server, known.placement) ? MSK_SEEN_CRASHED : MSK_SEEN_OFF,
@@ -125,7 +124,7 @@ is_recorded_as_running(const MskRecoveryContext *context, const MskWorkStep *ste
     g_auto(Known) known = {0};
 
     return read_known(context, step, &known, NULL) && known.placement != NULL &&
-           known.placement->wish == MSK_GUEST_WANTED_RUNNING &&
+           known.placement->wish == MSK_WISH_RUNNING &&
            known.placement->last_seen == MSK_LAST_SEEN_ON;
 }
 
@@ -210,7 +209,7 @@ find_unnoted_end(const MskRecoveryContext *context, const char *name, int64_t wa
         const MskGuest *guest = msk_reading_find(&reading, placement->uuid);
         const MskServer *server = guest != NULL ? guest->server : NULL;
 
-        if (placement->wish != MSK_GUEST_WANTED_RUNNING) {
+        if (placement->wish != MSK_WISH_RUNNING) {
             continue;
         }
         /* A transient domain is gone after a boot. */
@@ -273,17 +272,21 @@ read_definition(const MskRecoveryContext *context, const MskWorkStep *step, GErr
     return guest != NULL && !guest->saved ? g_strdup(guest->definition) : NULL;
 }
 
+/* A domain from an earlier stay may still show a crash, which must not start the instance.
+ * @ret: (out) for the placement. */
 static bool
-void_old_crash(const MskJob *job, const MskKvmHost *target, const char *uuid, GError **error)
+settle_old_domain(const MskJob *job, const MskKvmHost *target, const char *uuid, MskLastSeen *ret,
+                  GError **error)
 {
     const MskServerRef ref = {.uuid = uuid, .host = target->name};
     const MskRecordScope scope = {.host_uuid = target->uuid, .instance_uuid = uuid};
     /* If that host does not answer, the definition fails too. */
     g_autoptr(MskServer) old = msk_compute_get_server(job->context->compute, NULL, &ref, NULL);
 
-    if (old == NULL || old->stop_reason != MSK_STOP_FAILURE ||
-        msk_records_change(job->context, &job->lease, &scope, msk_void_old_crash, NULL, NULL,
-                           NULL) == MSK_STORE_DONE) {
+    *ret = old != NULL && old->stop_reason == MSK_STOP_FAILURE ? MSK_LAST_SEEN_CRASHED
+                                                               : MSK_LAST_SEEN_OFF;
+    if (msk_records_change(job->context, &job->lease, &scope, msk_outdate_run, NULL, NULL, NULL) ==
+        MSK_STORE_DONE) {
         return true;
     }
     g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
@@ -301,7 +304,7 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
     const MskKvmHost *target = msk_kvm_hosts_find_name(&known->hosts, step->target);
 
     /* On its new host it would pass for stopped by its owner. */
-    if (known->placement->wish == MSK_GUEST_WANTED_RUNNING) {
+    if (known->placement->wish == MSK_WISH_RUNNING) {
         g_set_error_literal(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                             "it has crashed, and is to run; start it first, or run "
                             "'masakari-manage instance stop'");
@@ -314,7 +317,10 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
                     "its old domain on %s is not undefined yet", target->name);
         return MSK_ACT_REFUSED;
     }
-    if (target != NULL && !void_old_crash(claim->job, target, step->instance_uuid, error)) {
+    MskLastSeen last_seen = MSK_LAST_SEEN_OFF;
+
+    if (target != NULL &&
+        !settle_old_domain(claim->job, target, step->instance_uuid, &last_seen, error)) {
         return MSK_ACT_REFUSED;
     }
     g_autofree char *definition = read_definition(context, step, error);
@@ -328,14 +334,15 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
     if (target == NULL || step->state != MSK_STEP_ONGOING) {
         return result;
     }
-    g_autoptr(MskPlacement) moved = msk_placement_moved(known->placement, target);
+    g_autoptr(MskPlacement) moved = msk_placement_moved(known->placement, target->uuid);
     const MskPlacementChange change = {known->placement, moved, MSK_TOMBSTONE_EVACUATED};
     const MskClaimRef *lease = &claim->job->lease;
     g_autoptr(GError) outage = NULL;
 
     /* A host that lacks a disk keeps the definition, and has to be cleaned. What is not stored
      * leaves the instance on its source, where the caller finds it. */
-    moved->wish = MSK_GUEST_WANTED_STOPPED;
+    moved->wish = MSK_WISH_STOPPED;
+    moved->last_seen = last_seen;
     MskStoreResult stored =
         result == MSK_ACT_SENT
             ? msk_store_placements_change(context->store, lease, &change, 1, &outage)
@@ -417,12 +424,12 @@ store_placement(const MskJob *job, const MskWorkStep *step)
     const MskKvmHost *host =
         step->target != NULL ? msk_kvm_hosts_find_name(&known.hosts, step->target) : NULL;
     g_autoptr(MskPlacement) after =
-        msk_placement_moved(known.placement, host != NULL ? host : known.home);
+        msk_placement_moved(known.placement, (host != NULL ? host : known.home)->uuid);
     const MskPlacementChange change = {known.placement, after, MSK_TOMBSTONE_MIGRATED};
 
     after->wish = step->action == MSK_STEP_MIGRATE || step->action == MSK_STEP_START
-                      ? MSK_GUEST_WANTED_RUNNING
-                      : MSK_GUEST_WANTED_STOPPED;
+                      ? MSK_WISH_RUNNING
+                      : MSK_WISH_STOPPED;
     return msk_store_placements_change(job->context->store, &job->lease, &change, 1, NULL);
 }
 

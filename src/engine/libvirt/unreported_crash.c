@@ -26,12 +26,13 @@ clear_crash(void *data)
     msk_instance_record_free(((Crash *) data)->record);
 }
 
-bool
-msk_crash_was_left(const MskInstanceRecord *record)
+/* Whether the engine has answered this crash without a start. The inventory outdates the run when
+ * it sees the instance run again. */
+static bool
+was_left(const MskInstanceRecord *record)
 {
-    return record->state == MSK_AT_REST && record->need == MSK_NEED_RESTART_AFTER_CRASH &&
-           !record->is_given_up && record->died_at.wall_us != 0 &&
-           msk_is_later(record->reported_at, record->started_at);
+    return record->need == MSK_NEED_RESTART_AFTER_CRASH && record->run.state == MSK_RUN_CRASHED &&
+           record->run.number == record->failed_run;
 }
 
 /* Returns: the version of its placement; -1 unless it lies crashed on this host and is to run. */
@@ -46,7 +47,7 @@ read_version(MskStore *store, const MskKvmHost *host, const char *uuid)
 
     return placement != NULL && g_str_equal(placement->host_uuid, host->uuid) &&
                    placement->target_uuid == NULL && !placement->is_presumed &&
-                   placement->wish == MSK_GUEST_WANTED_RUNNING &&
+                   placement->wish == MSK_WISH_RUNNING &&
                    placement->last_seen == MSK_LAST_SEEN_CRASHED
                ? placement->version
                : -1;
@@ -99,7 +100,7 @@ find_crashes(const MskRecoveryContext *context, GArray *crashes)
         if (row->state != MSK_AT_REST || host == NULL ||
             msk_store_instance_record(context->store, host->uuid, row->uuid, &record, NULL) !=
                 MSK_STORE_DONE ||
-            record->is_given_up || msk_crash_was_left(record)) {
+            record->is_given_up || was_left(record)) {
             continue;
         }
         Crash crash = {.version = read_version(context->store, host, row->uuid),
@@ -121,9 +122,10 @@ note_crash(MskRecordChange *change, void *data)
 
     if (record->state != MSK_AT_REST || record->since.us != crash->record->since.us ||
         record->reported_at.us != crash->record->reported_at.us ||
-        change->placement.placed != MSK_PLACED_HERE || change->placement.is_stopped) {
+        change->placement.placed != MSK_PLACED_HERE || change->placement.wish != MSK_WISH_RUNNING) {
         return false;
     }
+    record->run.state = MSK_RUN_CRASHED;
     msk_note_from_engine(record, MSK_NOTICE_CRASHED, failed_at, change->now);
     return true;
 }

@@ -12,11 +12,6 @@
  */
 
 #include "engine/core/jobs.h"
-#include "store/records/instance_record.h"
-
-/** msk_crash_was_left: whether the record is at rest after a crash that the engine has answered
- *  without a start. The inventory ends that when it sees the instance run. Pure. */
-bool msk_crash_was_left(const MskInstanceRecord *record);
 
 /** msk_watch_unreported_crashes: starts the job if it is due. */
 void msk_watch_unreported_crashes(MskJobs *jobs);

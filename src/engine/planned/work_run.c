@@ -81,15 +81,14 @@ static void
 follow_failed_stop(MskRecordChange *change)
 {
     const MskInstanceRecord *record = change->instance;
-    /* libvirt can keep the process of a guest that has panicked. */
-    bool has_died =
-        record->state != MSK_AT_REST && record->need == MSK_NEED_RESTART_AFTER_CRASH &&
-        record->died_at.wall_us > msk_to_wall(record->started_at, record->ahead_us).wall_us;
 
-    change->owners_wish = MSK_GUEST_WANTED_STOPPED;
-    if (msk_down_was_lost_with_host(record) || has_died) {
-        msk_work_keep_off(change);
+    /* A guest that hangs, has panicked or waits for its storage keeps its process and its record.
+     */
+    if (record->state == MSK_AT_REST || msk_down_was_lost_with_host(record) ||
+        record->run.state == MSK_RUN_CRASHED) {
+        (void) msk_keep_off(change, NULL); /* it always changes them */
     }
+    change->is_stopped = true;
 }
 
 static bool

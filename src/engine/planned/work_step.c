@@ -60,22 +60,26 @@ observe(Step *self, MskSeen *ret)
 
 /* ---- how a try ends ---------------------------------------------------------------------- */
 
-void
-msk_work_keep_off(MskRecordChange *change)
+bool
+msk_keep_off(MskRecordChange *change, G_GNUC_UNUSED void *data)
 {
-    if (change->instance->state != MSK_AT_REST) {
+    MskInstanceRecord *record = change->instance;
+
+    if (record->state != MSK_AT_REST) {
         change->outage_end =
             (MskOutageEnd){.result = MSK_OUTAGE_DROPPED, .reason = "it was stopped on purpose"};
     }
-    msk_instance_record_keep_off(change->instance, change->now);
-    change->owners_wish = MSK_GUEST_WANTED_STOPPED;
+    msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
+    record->run.state = MSK_RUN_OUTDATED;
+    change->is_stopped = true;
+    return true;
 }
 
 static bool
 store_step(MskRecordChange *change, MskWork *work, void *step)
 {
     if (change->instance != NULL && work->cancelled_by == NULL) {
-        msk_work_keep_off(change);
+        (void) msk_keep_off(change, NULL); /* it always changes them */
     }
     msk_work_store_step(change, work, step);
     return true;

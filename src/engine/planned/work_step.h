@@ -28,6 +28,6 @@ char *msk_run_step(const MskWorkClaim *claim, MskWorkStep *step);
  *  Returns: false if there is none. */
 bool msk_follow_stop(const MskWorkClaim *claim, MskWorkStep *step);
 
-/** msk_work_keep_off: completes an `instance stop` in the records. Whatever has ended the QEMU
- *  process needs no recovery, whether it was reported or is still in a monitor's spool. */
-void msk_work_keep_off(MskRecordChange *change);
+/** msk_keep_off: a changer that stores an operator's stop as the wish. Whatever ends the last run,
+ *  and whenever that is reported, only a later run starts the instance again. */
+bool msk_keep_off(MskRecordChange *change, void *data);

@@ -15,6 +15,16 @@ msk_life_is_open(const MskDomainLife *life)
     return life->phase == MSK_LIFE_RUNNING || life->phase == MSK_LIFE_ENDED;
 }
 
+MskDomainLife
+msk_life_to_save(const MskDomainLife *life)
+{
+    bool has_left = life->elsewhere || life->run.state == MSK_RUN_MIGRATED;
+
+    return life->host_stopping && !has_left
+               ? (MskDomainLife){.phase = MSK_LIFE_RUNNING, .run = life->run}
+               : *life;
+}
+
 static const MskEventNames *
 stopped(MskStopped detail)
 {

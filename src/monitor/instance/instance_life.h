@@ -75,7 +75,7 @@ typedef enum {
                                 one watched so far */
     MSK_LIFE_LISTED_DOWN,    /* libvirt's list: shut off, or not there: reason, autostart,
                                 first_start */
-    MSK_LIFE_HOST_STOPPING,  /* the host has begun to shut down; comes before the domain's stop */
+    MSK_LIFE_HOST_STOPPING,  /* the host shuts down; comes before a stop, and after a start */
     MSK_LIFE_HOST_BOOTED,    /* the state was saved before the host's last boot */
 } MskLifeInputKind;
 
@@ -127,6 +127,10 @@ typedef struct {
  * @last_run: (inout) the highest number that a run of any domain of this host has had.
  */
 MskLifeOutput msk_life_step(MskDomainLife *life, int64_t *last_run, const MskLifeInput *input);
+
+/** msk_life_to_save: Returns: the state that is loaded after a restart or a boot; only an open one
+ *  is saved. A life that its host has ended is saved as running, so that the boot reports it. */
+MskDomainLife msk_life_to_save(const MskDomainLife *life);
 
 /** msk_life_is_open: whether it has begun, and libvirt has not confirmed its end. */
 bool msk_life_is_open(const MskDomainLife *life);

@@ -50,11 +50,11 @@ typedef struct {
     MskStorageWatch *storage;        /* NULL for --check */
     MskStorageMonitor *probes;       /* (nullable) */
     MskRestrictionLog *restrictions; /* NULL for --check */
-    bool is_host_stopping;           /* the saved state stays as it was when that began */
-    bool first_start;                /* no saved state, and no listing yet */
-    char *libvirt_problem;           /* (nullable) since the last listing */
-    int64_t list_due_mono_us;        /* 0 once there was one */
-    char *probes_mistake;            /* (nullable) */
+    bool is_host_stopping;
+    bool first_start;         /* no saved state, and no listing yet */
+    char *libvirt_problem;    /* (nullable) since the last listing */
+    int64_t list_due_mono_us; /* 0 once there was one */
+    char *probes_mistake;     /* (nullable) */
     unsigned save_source;
     unsigned sigterm_source;
 } InstanceMonitor;
@@ -73,12 +73,12 @@ save(InstanceMonitor *self)
         const MskDomainWatch *domain = value;
         MskLifeRecord record = {
             .name = domain->name,
-            .life = domain->life,
+            .life = msk_life_to_save(&domain->life),
             .process = domain->process,
             .since_us = domain->since_us,
         };
 
-        if (msk_life_is_open(&domain->life)) {
+        if (msk_life_is_open(&record.life)) {
             record.name = g_strdup(domain->name);
             (void) g_strlcpy(record.uuid, domain->uuid, sizeof(record.uuid)); /* equal sizes */
             g_array_append_val(records, record);
@@ -104,7 +104,7 @@ on_save(void *data)
 static void
 save_soon(InstanceMonitor *self)
 {
-    if (self->save_source == 0 && self->check == NULL && !self->is_host_stopping) {
+    if (self->save_source == 0 && self->check == NULL) {
         /* Runs after this step's notification is spooled and before the API answers it. */
         self->save_source = g_idle_add_full(G_PRIORITY_DEFAULT, on_save, self, NULL);
     }
@@ -303,7 +303,8 @@ forget_if_stopped(InstanceMonitor *self, const MskDomainWatch *domain, bool unde
     bool is_over = life->phase == MSK_LIFE_DOWN && !life->panicked && !life->panic_reported;
 
     /* The first listing needs the events seen before it. */
-    if (msk_life_is_open(life) || (!undefined && (!is_over || self->first_start))) {
+    if (msk_life_is_open(life) || life->host_stopping ||
+        (!undefined && (!is_over || self->first_start))) {
         return;
     }
     log_debug("instance %s (%s): nothing is left to watch", domain->uuid, domain->name);
@@ -341,6 +342,9 @@ on_event(const MskDomainEvent *event, void *data)
                                                   .type = event->type,
                                                   .detail = event->detail});
     outdate_by_event(self, domain, event);
+    if (self->is_host_stopping) { /* a run that begins now ends with the host too */
+        msk_domain_watch_step(domain, &(MskLifeInput){.kind = MSK_LIFE_HOST_STOPPING});
+    }
     forget_if_stopped(self, domain,
                       event->id == MSK_DOMAIN_EVENT_LIFECYCLE &&
                           event->type == MSK_LIFECYCLE_UNDEFINED);
@@ -391,7 +395,7 @@ settle_missing(InstanceMonitor *self, GHashTable *listed, int64_t asked_mono_us)
         MskDomainWatch *domain = g_ptr_array_index(missing, i);
 
         step_listed_down(self, domain, MSK_SHUTOFF_UNKNOWN, false);
-        if (domain->life.phase == MSK_LIFE_DOWN) {
+        if (domain->life.phase == MSK_LIFE_DOWN && !domain->life.host_stopping) {
             (void) g_hash_table_remove(self->domains, domain->uuid); /* it is there */
         }
     }

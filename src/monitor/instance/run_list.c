@@ -146,7 +146,7 @@ msk_run_list_acknowledge(MskRunList *self, const MskCheckIn *sent)
             continue; /* it has changed while the check-in was under way */
         }
         entry->is_acknowledged = true;
-        if (entry->run.state != MSK_RUN_RUNNING) {
+        if (entry->run.state != MSK_RUN_RUNNING && !sent->is_shutting_down) {
             has_dropped = g_hash_table_remove(self->entries, one->uuid);
         }
     }

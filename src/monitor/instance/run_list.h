@@ -44,7 +44,8 @@ void msk_run_list_drop_running(MskRunList *self);
  *  sender may leave the end of the list off. */
 void msk_run_list_describe(const MskRunList *self, MskCheckIn *check_in);
 
-/** msk_run_list_acknowledge: the API has stored @sent. Returns: whether an ended run was dropped.
+/** msk_run_list_acknowledge: the API has stored @sent. While the host shuts down, ended runs stay,
+ * as the next boot reports them under their numbers. Returns: whether an ended run was dropped.
  */
 bool msk_run_list_acknowledge(MskRunList *self, const MskCheckIn *sent);
 

@@ -430,6 +430,9 @@ test_runs(void)
         {"start hoststop handover stop=3", "1running 1migrated "},
         {"start shutdown hoststop stop=0", "1running 1stopped "},
         {"start boot down=0 start", "1running 1host_down 2running "},
+        {"start hoststop shutdown boot", "1running 1host_down "},
+        {"start hoststop stop=1 start hoststop boot", "1running 1host_down 2running 2host_down "},
+        {"start hoststop handover stop=3 boot", "1running 1migrated "},
         {"start shutdown boot", "1running 1stopped "},
         {"start kill9 grace boot", "1running 1crashed "},
         {"start handover boot", "1running 1migrated "},
@@ -444,6 +447,7 @@ test_runs(void)
         for (size_t j = 0; list[j] != NULL; j++) {
             MskLifeInput input = input_of(list[j]);
 
+            life = input.kind == MSK_LIFE_HOST_BOOTED ? msk_life_to_save(&life) : life;
             if ((msk_life_step(&life, &last_run, &input).actions & MSK_LIFE_DO_CHECK_IN) != 0) {
                 g_string_append_printf(runs, "%d%s ", (int) life.run.number,
                                        msk_run_state_name(life.run.state));

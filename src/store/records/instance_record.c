@@ -79,18 +79,6 @@ msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRe
     msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
 }
 
-void
-msk_instance_record_keep_off(MskInstanceRecord *self, MskRecordTime now)
-{
-    self->need = MSK_NEED_RESTART_AFTER_CRASH;
-    self->reported_at = now;
-    self->restart.own_stop = MSK_OWN_STOP_NONE;
-    self->is_outage_given_up |= self->state == MSK_DOWN_STORAGE_FAILED;
-    self->is_given_up = true;
-    self->failed_run = self->run.number;
-    msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
-}
-
 MskRecordTime
 msk_instance_failed_at(const MskInstanceRecord *self)
 {

@@ -151,9 +151,6 @@ void msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, cons
  *  engine/core/instance_notice.c says which notices are still part of that. */
 void msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRecordTime now);
 
-/** msk_instance_record_keep_off: an operator has stopped it, so no failure until now counts. */
-void msk_instance_record_keep_off(MskInstanceRecord *self, MskRecordTime now);
-
 /** msk_down_state_name: Returns: (static) as stored, and as operators and metrics see it. */
 const char *msk_down_state_name(MskDownState state);
 

@@ -293,19 +293,6 @@ msk_store_instance_records(MskStore *self, const char *host_uuid, GPtrArray **re
     return msk_rows_hand_over_list(result, ret, query.rows);
 }
 
-MskStoreResult
-msk_store_kvm_instance_records(MskStore *self, const char *uuid, GPtrArray **ret, GError **error)
-{
-    g_autofree char *folded = msk_store_fold_uuid(uuid);
-
-    /* The list of hosts lets the query use the primary key. */
-    return list(
-        self,
-        SELECT
-        "d.host_uuid IN (SELECT host_uuid FROM masakari_c_host_readings) AND d.instance_uuid = ?",
-        folded, ret, error);
-}
-
 static MskStoreResult
 get_work(MskDb *db, void *data, GError **error)
 {

@@ -28,10 +28,6 @@ MskStoreResult msk_store_down_list(MskStore *self, const char *host_uuid, GPtrAr
 MskStoreResult msk_store_instance_records(MskStore *self, const char *host_uuid, GPtrArray **ret,
                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_store_kvm_instance_records: the same on all plain KVM hosts, by an index. */
-MskStoreResult msk_store_kvm_instance_records(MskStore *self, const char *uuid, GPtrArray **ret,
-                                              GError **error) G_GNUC_WARN_UNUSED_RESULT;
-
 /** msk_store_instance_record: @ret: (out) (transfer full) at rest if there is no row.
  *  Returns: DONE. */
 MskStoreResult msk_store_instance_record(MskStore *self, const char *host_uuid, const char *uuid,

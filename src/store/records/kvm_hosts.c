@@ -52,6 +52,14 @@ msk_kvm_hosts_find_name(const MskKvmHosts *self, const char *name)
     return NULL;
 }
 
+MskRecordTime
+msk_booted_at(const MskLastReading *last)
+{
+    return last->uptime_s != MSK_UPTIME_FENCED && last->uptime_read_at.us != 0
+               ? msk_time_add(last->uptime_read_at, -last->uptime_s * G_USEC_PER_SEC)
+               : (MskRecordTime){0};
+}
+
 /* ---- reading ----------------------------------------------------------------------------- */
 
 static void *

@@ -32,6 +32,9 @@ typedef struct {
     char *problem; /* (nullable) what keeps its instances from being protected */
 } MskLastReading;
 
+/** msk_booted_at: Returns: 0 if that is not known. */
+MskRecordTime msk_booted_at(const MskLastReading *last);
+
 typedef struct {
     char *uuid;
     char *name;

@@ -238,10 +238,7 @@ give_up(MskDb *db, const Receipt *receipt, GError **error)
     msk_instance_record_give_up(
         instance, host != NULL && host->evidence.absence != MSK_ABSENCE_NONE, clock.now);
     return msk_store_write_event(db, event, error) &&
-           msk_store_write_instance_record(db, NULL, instance, error) &&
-           msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, false, error) &&
-           msk_store_set_wish_on_target(db, instance->uuid, instance->host_uuid,
-                                        msk_instance_failed_at(instance), false, error);
+           msk_store_write_instance_record(db, NULL, instance, error);
 }
 
 /* An instance that was reported twice has the later notification as its receipt, but both are of

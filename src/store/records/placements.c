@@ -9,20 +9,18 @@
     "instance_uuid, host_uuid, target_uuid, version, wish, protected, name, definition, "          \
     "memory_mib, priority, autostart, last_seen, is_presumed, source_read_after, targeted_at"
 #define PLACEMENTS "SELECT " COLUMNS " FROM masakari_c_placements"
-#define TOMBSTONES "SELECT instance_uuid, host_uuid, kind FROM masakari_c_tombstones"
+#define TOMBSTONES "SELECT instance_uuid, host_uuid, kind, since FROM masakari_c_tombstones"
 
 static const char *const wish_names[] = {
-    [MSK_GUEST_WISH_UNKNOWN] = "unknown",
-    [MSK_GUEST_WANTED_RUNNING] = "running",
-    [MSK_GUEST_WANTED_STOPPED] = "stopped",
+    [MSK_WISH_UNKNOWN] = "unknown",
+    [MSK_WISH_RUNNING] = "running",
+    [MSK_WISH_STOPPED] = "stopped",
 };
 
 static const char *const kind_names[] = {
     [MSK_TOMBSTONE_NONE] = "",
     [MSK_TOMBSTONE_EVACUATED] = "evacuated",
     [MSK_TOMBSTONE_MIGRATED] = "migrated",
-    [MSK_TOMBSTONE_STOPPED] = "stopped",
-    [MSK_TOMBSTONE_CRASHED] = "crashed",
     [MSK_TOMBSTONE_ABANDONED] = "abandoned",
     [MSK_TOMBSTONE_REPLACED] = "replaced",
 };
@@ -38,6 +36,18 @@ msk_placement_copy(const MskPlacement *self)
     copy->name = g_strdup(self->name);
     copy->definition = g_strdup(self->definition);
     return copy;
+}
+
+MskPlacement *
+msk_placement_moved(const MskPlacement *self, const char *host_uuid)
+{
+    MskPlacement *moved = msk_placement_copy(self);
+
+    g_free(moved->host_uuid);
+    moved->host_uuid = g_strdup(host_uuid);
+    g_clear_pointer(&moved->target_uuid, g_free);
+    moved->is_presumed = false;
+    return moved;
 }
 
 void
@@ -74,6 +84,14 @@ const MskPlacement *
 msk_placements_first(const MskPlacements *self)
 {
     return self->placements->len > 0 ? g_ptr_array_index(self->placements, 0) : NULL;
+}
+
+const MskPlacement *
+msk_placement_on(const MskPlacements *self, const char *host_uuid)
+{
+    const MskPlacement *placement = msk_placements_first(self);
+
+    return placement != NULL && g_str_equal(placement->host_uuid, host_uuid) ? placement : NULL;
 }
 
 const MskPlacement *
@@ -126,7 +144,7 @@ read_placement(MskDbStatement *row)
     self->host_uuid = msk_db_dup(row, 1);
     self->target_uuid = msk_rows_dup_key(row, 2);
     self->version = msk_db_int(row, 3);
-    self->wish = (MskGuestWish) MSK_ROWS_INDEX(wish_names, msk_db_text(row, 4));
+    self->wish = (MskWish) MSK_ROWS_INDEX(wish_names, msk_db_text(row, 4));
     self->is_protected = msk_db_int(row, 5) != 0;
     self->name = msk_db_dup(row, 6);
     self->definition = msk_db_dup(row, 7);
@@ -148,6 +166,9 @@ read_tombstone(MskDbStatement *row)
     self->uuid = msk_db_dup(row, 0);
     self->host_uuid = msk_db_dup(row, 1);
     self->kind = (MskTombstoneKind) MSK_ROWS_INDEX(kind_names, msk_db_text(row, 2));
+    /* Releases up to 0.4.0 also wrote "stopped" and "crashed". */
+    self->kind = self->kind != MSK_TOMBSTONE_NONE ? self->kind : MSK_TOMBSTONE_ABANDONED;
+    self->since.us = msk_db_int(row, 3);
     return self;
 }
 
@@ -209,8 +230,7 @@ msk_placements_view(const MskPlacements *self, const char *host_uuid)
     const MskPlacement *placement = msk_placements_first(self);
     MskPlacementView view = {.placed = MSK_PLACED_ELSEWHERE,
                              .is_protected = placement != NULL && placement->is_protected,
-                             .is_stopped =
-                                 placement != NULL && placement->wish == MSK_GUEST_WANTED_STOPPED,
+                             .wish = placement != NULL ? placement->wish : MSK_WISH_UNKNOWN,
                              .may_have_come = placement != NULL};
 
     if (placement == NULL && self->tombstones->len == 0) {
@@ -226,7 +246,7 @@ msk_placements_view(const MskPlacements *self, const char *host_uuid)
 
         if (g_str_equal(tombstone->host_uuid, host_uuid)) {
             view.placed = MSK_PLACED_LEFT;
-            view.may_have_come = view.may_have_come && tombstone->kind == MSK_TOMBSTONE_MIGRATED;
+            view.is_evacuated = tombstone->kind == MSK_TOMBSTONE_EVACUATED;
         }
     }
     return view;
@@ -274,18 +294,6 @@ set_tombstone(MskDb *db, const char *host_uuid, const char *uuid, MskTombstoneKi
            msk_record_clock_save(db, &clock, error);
 }
 
-bool
-msk_store_remove_outdated_tombstone(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                                    MskRecordTime ran_at, GError **error)
-{
-    return msk_db_run(
-        db,
-        "DELETE FROM masakari_c_tombstones WHERE host_uuid = ? AND instance_uuid = ? "
-        "AND since < ? AND kind <> 'evacuated'",
-        MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(instance_uuid), MSK_DB_I(ran_at.us)), NULL,
-        error);
-}
-
 /* @before: (nullable) */
 static bool
 write_placement(MskDb *db, const MskPlacement *before, const MskPlacement *self, GError **error)
@@ -323,28 +331,8 @@ follow_change(MskDb *db, const MskPlacement *before, const MskPlacement *after, 
                     MSK_DB_ARGS(MSK_DB_T(after->host_uuid)), NULL, error)) {
         return false;
     }
-    /* An earlier stop or give-up there no longer holds, even if the host boots unread. */
-    if (g_strcmp0(before->target_uuid, after->host_uuid) == 0 &&
-        after->wish == MSK_GUEST_WANTED_RUNNING &&
-        !msk_db_run(db,
-                    "UPDATE masakari_c_instance_records SET is_given_up = is_outage_given_up "
-                    "WHERE host_uuid = ? AND instance_uuid = ? AND since < ?",
-                    MSK_DB_ARGS(MSK_DB_T(after->host_uuid), MSK_DB_T(after->uuid),
-                                MSK_DB_I(before->targeted_at.us)),
-                    NULL, error)) {
-        return false;
-    }
-    /* It has run since it was given up on any other host, to which it may come back unseen. */
-    if (after->wish == MSK_GUEST_WANTED_RUNNING && after->target_uuid == NULL &&
-        (before->wish != after->wish || !g_str_equal(before->host_uuid, after->host_uuid)) &&
-        !msk_db_run(db,
-                    "UPDATE masakari_c_instance_records SET is_given_up = is_outage_given_up "
-                    "WHERE instance_uuid = ? AND host_uuid <> ?",
-                    MSK_DB_ARGS(MSK_DB_T(after->uuid), MSK_DB_T(after->host_uuid)), NULL, error)) {
-        return false;
-    }
     /* Once it was started, its next stop is not the drain's, and a move back must not undo it. */
-    return before->wish == MSK_GUEST_WANTED_RUNNING || after->wish != MSK_GUEST_WANTED_RUNNING ||
+    return before->wish == MSK_WISH_RUNNING || after->wish != MSK_WISH_RUNNING ||
            msk_db_run(db,
                       "DELETE FROM masakari_c_origins WHERE instance_uuid = ? AND place IS NULL",
                       MSK_DB_ARGS(MSK_DB_T(after->uuid)), NULL, error);
@@ -409,35 +397,16 @@ msk_store_forget_crash(MskDb *db, const char *instance_uuid, const char *host_uu
                       NULL, error);
 }
 
+/* The stop also settles a crash, which libvirt may show from now on. */
 bool
-msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                             bool should_run, GError **error)
+msk_store_stop_placement(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                         GError **error)
 {
-    MskGuestWish wish = should_run ? MSK_GUEST_WANTED_RUNNING : MSK_GUEST_WANTED_STOPPED;
-
     return msk_db_run(
         db,
-        "UPDATE masakari_c_placements SET wish = ?, version = version + 1 "
-        "WHERE instance_uuid = ? AND host_uuid = ?",
-        MSK_DB_ARGS(MSK_DB_T(wish_names[wish]), MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid)), NULL,
-        error);
-}
-
-/* If the target has a tombstone, the stop may be the engine's own, of a start that hung. */
-bool
-msk_store_set_wish_on_target(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                             MskRecordTime ran_at, bool should_run, GError **error)
-{
-    MskGuestWish wish = should_run ? MSK_GUEST_WANTED_RUNNING : MSK_GUEST_WANTED_STOPPED;
-
-    return msk_db_run(
-        db,
-        "UPDATE masakari_c_placements SET wish = ?, version = version + 1 "
-        "WHERE instance_uuid = ? AND target_uuid = ? AND targeted_at < ? "
-        "AND target_uuid NOT IN (SELECT host_uuid FROM masakari_c_tombstones WHERE instance_uuid = "
-        "?)",
-        MSK_DB_ARGS(MSK_DB_T(wish_names[wish]), MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid),
-                    MSK_DB_I(ran_at.us), MSK_DB_T(instance_uuid)),
+        "UPDATE masakari_c_placements SET wish = 'stopped', last_seen = ?, version = "
+        "version + 1 WHERE instance_uuid = ? AND host_uuid = ?",
+        MSK_DB_ARGS(MSK_DB_I(MSK_LAST_SEEN_CRASHED), MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid)),
         NULL, error);
 }
 
@@ -496,17 +465,6 @@ tombstone_work(MskDb *db, void *data, GError **error)
 
     if (is_there != 0) {
         return is_there > 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
-    }
-    /* Without its tombstone, the stop of a domain that is gone would pass for a later one. */
-    if (work->kind == MSK_TOMBSTONE_NONE &&
-        !msk_db_run(db,
-                    "UPDATE masakari_c_instance_records SET stopped_at = 0 WHERE host_uuid = ? "
-                    "AND instance_uuid = ? AND state = 'at_rest' AND NOT EXISTS (SELECT 1 FROM "
-                    "masakari_c_placements WHERE instance_uuid = ? AND target_uuid = ?)",
-                    MSK_DB_ARGS(MSK_DB_T(work->host_uuid), MSK_DB_T(work->uuid),
-                                MSK_DB_T(work->uuid), MSK_DB_T(work->host_uuid)),
-                    NULL, error)) {
-        return MSK_STORE_FAILED;
     }
     return set_tombstone(db, work->host_uuid, work->uuid, work->kind, error) ? MSK_STORE_DONE
                                                                              : MSK_STORE_FAILED;

@@ -13,12 +13,10 @@
  */
 
 #include "store/records/claims.h"
+#include "store/records/wish.h"
 
-typedef enum {
-    MSK_GUEST_WISH_UNKNOWN, /* it is off, and libvirt does not say why; a monitor may know */
-    MSK_GUEST_WANTED_RUNNING,
-    MSK_GUEST_WANTED_STOPPED,
-} MskGuestWish;
+/* Added to the priority of an instance that is marked for recovery. */
+#define MSK_GUEST_MARKED (INT64_C(1) << 33)
 
 /* libvirtd can forget why a domain is off. The numbers are stored. */
 typedef enum {
@@ -35,8 +33,8 @@ typedef struct {
     char *target_uuid;
     MskRecordTime targeted_at; /* when that was stored; the store sets it */
     int64_t version;           /* grows with every change */
-    MskGuestWish wish;
-    bool is_protected; /* it is evacuated when its host fails */
+    MskWish wish;              /* as of the last reading; see engine/libvirt/guest_facts.h */
+    bool is_protected;         /* it is evacuated when its host fails */
     char *name;
     char *definition; /* libvirt's XML, which may hold passwords; empty unless it is protected */
     uint64_t memory_mib;
@@ -50,6 +48,8 @@ typedef struct {
 } MskPlacement;
 
 MskPlacement *msk_placement_copy(const MskPlacement *self);
+/** msk_placement_moved: Returns: (transfer full) a copy on that host, without a target. */
+MskPlacement *msk_placement_moved(const MskPlacement *self, const char *host_uuid);
 /** msk_placement_free: @self: (nullable) */
 void msk_placement_free(MskPlacement *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskPlacement, msk_placement_free)
@@ -61,9 +61,7 @@ typedef enum {
     MSK_TOMBSTONE_NONE,
     MSK_TOMBSTONE_EVACUATED, /* the engine undefines the domain */
     MSK_TOMBSTONE_MIGRATED,  /* the domain is the operator's to undefine */
-    MSK_TOMBSTONE_STOPPED,   /* the same; it was stopped here before it was started elsewhere */
-    MSK_TOMBSTONE_CRASHED,   /* the same; it had failed here */
-    MSK_TOMBSTONE_ABANDONED, /* the same; it is not known how it has ended here */
+    MSK_TOMBSTONE_ABANDONED, /* the same; it has ended here in another way */
     MSK_TOMBSTONE_REPLACED,  /* an I/O error may keep its old QEMU process paused here */
 } MskTombstoneKind;
 
@@ -71,6 +69,7 @@ typedef struct {
     char *uuid;
     char *host_uuid;
     MskTombstoneKind kind;
+    MskRecordTime since;
 } MskTombstone;
 
 /** msk_tombstone_find: @tombstones: (element-type MskTombstone) */
@@ -88,6 +87,9 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskPlacements, msk_placements_clear)
 
 /** msk_placements_first: Returns: (nullable) the placement among the rows of one instance. */
 const MskPlacement *msk_placements_first(const MskPlacements *self);
+
+/** msk_placement_on: Returns: (nullable) the same, if it names that host. */
+const MskPlacement *msk_placement_on(const MskPlacements *self, const char *host_uuid);
 
 /** msk_store_placements_of_host: @ret: (inout) zeroed or filled before. Returns: DONE. */
 MskStoreResult msk_store_placements_of_host(MskStore *self, const char *host_uuid,
@@ -110,8 +112,9 @@ typedef enum {
 typedef struct {
     MskPlaced placed;
     bool is_protected;
-    bool is_stopped;    /* by its owner */
+    MskWish wish;
     bool may_have_come; /* it is placed on another host, and may have run here unseen */
+    bool is_evacuated;  /* it has LEFT by an evacuation */
     bool is_target;     /* it is HERE only as the target of its evacuation */
 } MskPlacementView;
 

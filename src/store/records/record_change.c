@@ -236,44 +236,17 @@ follow_instance_receipt(MskDb *db, const MskInstanceRecord *before,
                                                error);
 }
 
-/* On plain KVM hosts the placement says whether an instance should run, and its host may fail
- * before the inventory reads it again. @before: (nullable) */
+/* The host may fail before the inventory reads it again. */
 static bool
-follow_wish(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *change,
-            GError **error)
+follow_in_placement(MskDb *db, const MskRecordChange *change, GError **error)
 {
     const MskInstanceRecord *instance = change->instance;
 
-    if (instance == NULL || before == NULL) {
-        return true;
-    }
-    if (change->outage_end.result == MSK_OUTAGE_RUNS &&
-        !msk_store_forget_crash(db, instance->uuid, instance->host_uuid, error)) {
-        return false;
-    }
-    bool stays_off = change->owners_wish == MSK_GUEST_WANTED_STOPPED ||
-                     (instance->is_given_up && !before->is_given_up);
-    /* A stop that the inventory has seen since its host began to shut down was not its owner's. */
-    bool is_announced =
-        instance->state == MSK_DOWN_HOST_STOPPING && before->state != MSK_DOWN_HOST_STOPPING;
-    /* A shutdown of its host, a give-up and a retry all show that it ran there until failed_at. */
-    bool is_of_failure = is_announced || instance->is_given_up != before->is_given_up;
-    MskRecordTime ran_at =
-        is_of_failure && change->ran_at.us == 0 ? msk_instance_failed_at(instance) : change->ran_at;
-    bool should_run =
-        change->owners_wish == MSK_GUEST_WANTED_RUNNING || is_announced ||
-        (before->is_given_up && !instance->is_given_up && instance->need != MSK_NEED_RESUME);
-
-    if (change->ran_at.us != 0 &&
-        !msk_store_remove_outdated_tombstone(db, instance->uuid, instance->host_uuid,
-                                             change->ran_at, error)) {
-        return false;
-    }
-    return (!stays_off && !should_run) ||
-           (msk_store_set_placement_wish(db, instance->uuid, instance->host_uuid, should_run,
-                                         error) &&
-            (ran_at.us == 0 || msk_store_set_wish_on_target(db, instance->uuid, instance->host_uuid,
-                                                            ran_at, should_run, error)));
+    return instance == NULL ||
+           ((change->outage_end.result != MSK_OUTAGE_RUNS ||
+             msk_store_forget_crash(db, instance->uuid, instance->host_uuid, error)) &&
+            (!change->is_stopped ||
+             msk_store_stop_placement(db, instance->uuid, instance->host_uuid, error)));
 }
 
 static bool
@@ -410,7 +383,7 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
          msk_store_write_wish(db, ref->notification_uuid, change.requested.instance_uuid,
                               change.requested.wish, error)) &&
         (change.work == NULL || msk_store_write_work(db, change.work, change.done_step, error)) &&
-        follow_wish(db, around.instance_before, &change, error) &&
+        follow_in_placement(db, &change, error) &&
         follow_return(db, around.host_before, ret->host, error) &&
         follow_host_receipt(db, around.host_before, ret->host, error) &&
         follow_instance_receipt(db, around.instance_before, ret->instance, error) &&

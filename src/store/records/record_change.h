@@ -50,10 +50,9 @@ typedef struct {
     MskRecordTime power_on_at; /* with that: when the last power-on of @host was ordered */
 
     /* What else is stored. */
-    GPtrArray *events;        /* (element-type MskEvent); a host's new state adds its own */
-    const char *user;         /* (nullable) for these events */
-    MskGuestWish owners_wish; /* for the instance, as a notification or a command shows it */
-    MskRecordTime ran_at;   /* on plain KVM hosts: its monitor says that it still ran then; or 0 */
+    GPtrArray *events;      /* (element-type MskEvent); a host's new state adds its own */
+    const char *user;       /* (nullable) for these events */
+    bool is_stopped;        /* on plain KVM hosts: the placement of the instance gets that wish */
     const MskMoveRow *move; /* (nullable) of the claim's notification, from this host */
     struct {
         const char *instance_uuid;

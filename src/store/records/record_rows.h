@@ -118,18 +118,9 @@ GPtrArray *msk_store_read_pauses(MskDb *db, int64_t now_us, GError **error);
 /** msk_store_read_placement: what the placement of an instance says about a host. */
 bool msk_store_read_placement(MskDb *db, const char *instance_uuid, const char *host_uuid,
                               MskPlacementView *ret, GError **error);
-/** msk_store_set_placement_wish: does nothing unless the instance is placed on that host. */
-bool msk_store_set_placement_wish(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                                  bool should_run, GError **error);
-/** msk_store_set_wish_on_target: the same for the target of its evacuation, if the instance has run
- *  there since that began, at @ran_at. */
-bool msk_store_set_wish_on_target(MskDb *db, const char *instance_uuid, const char *host_uuid,
-                                  MskRecordTime ran_at, bool should_run, GError **error);
-/** msk_store_remove_outdated_tombstone: a tombstone stands for how the domain had ended when it was
- *  stored. If the instance has run there since, at @ran_at, libvirt shows a new end. */
-bool msk_store_remove_outdated_tombstone(MskDb *db, const char *instance_uuid,
-                                         const char *host_uuid, MskRecordTime ran_at,
-                                         GError **error);
+/** msk_store_stop_placement: does nothing unless the instance is placed on that host. */
+bool msk_store_stop_placement(MskDb *db, const char *instance_uuid, const char *host_uuid,
+                              GError **error);
 
 /** msk_store_add_notification: one of the engine's own, which the API's checks are not for.
  *  Returns: (transfer full) (nullable) its uuid. */

@@ -19,7 +19,7 @@ new_placement(const char *host_uuid, const char *target_uuid)
     *self = (MskPlacement){.uuid = g_strdup("guest"),
                            .host_uuid = g_strdup(host_uuid),
                            .target_uuid = g_strdup(target_uuid),
-                           .wish = MSK_GUEST_WANTED_RUNNING,
+                           .wish = MSK_WISH_RUNNING,
                            .name = g_strdup("vm"),
                            .definition = g_strdup(DEFINITION)};
     return self;

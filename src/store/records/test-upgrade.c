@@ -284,7 +284,7 @@ static const struct {
     const char *status;
     const char *words;
     MskWish wish;
-MskOffCause off_cause;
+    MskOffCause off_cause;
     bool locked;
 } moves[] = {
     {"pending", "1 pending unknown", MSK_WISH_UNKNOWN, 0, false},
@@ -637,7 +637,7 @@ add_guest(const World *self, const char *host, const char *uuid, bool running, b
 
 /* @expected: its host and its target, and then its tombstones. */
 static void
-assert_placed(const World *self, const char *uuid, MskGuestWish wish, const char *expected)
+assert_placed(const World *self, const char *uuid, MskWish wish, const char *expected)
 {
     g_auto(MskPlacements) rows = {0};
     g_auto(MskKvmHosts) all = {0};
@@ -689,12 +689,12 @@ test_guests_become_placements(void)
     add_guest(&world, "removed", "orphan", true, false);
     upgrade(&world, NOT_INTERRUPTED);
 
-    assert_placed(&world, "moved", MSK_GUEST_WANTED_RUNNING, "b, evacuated dead");
-    assert_placed(&world, "waits", MSK_GUEST_WANTED_RUNNING, "dead");
-    assert_placed(&world, "moving", MSK_GUEST_WANTED_RUNNING, "dead to a");
-    assert_placed(&world, "migrated", MSK_GUEST_WANTED_RUNNING, "b, left a");
-    assert_placed(&world, "off", MSK_GUEST_WISH_UNKNOWN, "a");
-    assert_placed(&world, "orphan", MSK_GUEST_WANTED_RUNNING, "removed");
+    assert_placed(&world, "moved", MSK_WISH_RUNNING, "b, evacuated dead");
+    assert_placed(&world, "waits", MSK_WISH_RUNNING, "dead");
+    assert_placed(&world, "moving", MSK_WISH_RUNNING, "dead to a");
+    assert_placed(&world, "migrated", MSK_WISH_RUNNING, "b, left a");
+    assert_placed(&world, "off", MSK_WISH_UNKNOWN, "a");
+    assert_placed(&world, "orphan", MSK_WISH_RUNNING, "removed");
     ASSERT_DONE(msk_store_kvm_hosts(world.fixture.store, &all, error));
     g_assert_cmpint(msk_kvm_hosts_find(&all, "dead")->last.uptime_s, ==, MSK_UPTIME_FENCED);
     g_assert_cmpint(count(&world, "masakari_c_guests") + count(&world, "masakari_c_hosts_off"), ==,
