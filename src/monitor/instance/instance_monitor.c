@@ -180,7 +180,7 @@ log_note(const MskDomainWatch *domain, MskLifeNote note)
         break;
     case MSK_LIFE_NOTE_UNKNOWN_END:
         log_warning("instance %s (%s) has stopped, but neither libvirt nor its log in %s gives a "
-                    "reason, so it is not reported. If it should be running, start it.",
+                    "reason, so it is not restarted. If it should be running, start it.",
                     domain->uuid, domain->name, MSK_DOMAIN_LOG_DIR);
         break;
     case MSK_LIFE_NOTE_ELSEWHERE:

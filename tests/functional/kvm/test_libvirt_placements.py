@@ -149,9 +149,7 @@ def test_a_host_that_is_added_to_another_segment_is_cleaned(site):
     site.crash("h1")
     assert site.end(site.report("h1"))["status"] == "finished"
     site.hosts["h2"].virsh("destroy", "deleted")
-    # A running domain that vanishes between two readings looks migrated; see limits.md.
-    wait_until(lambda: guest_known(site.services, "h2", deleted) == 0, 60, "the stop")
-    site.hosts["h2"].virsh("undefine", "deleted")
+    site.hosts["h2"].virsh("undefine", "deleted")  # at once, as Terraform does
     wait_until(lambda: guest_known(site.services, "h2", deleted) is None, 60, "the deletion")
     add_again(site, "h1", new_segment(site))
     site.boot("h1", uptime_s=20)
