@@ -93,6 +93,23 @@ test_one_host_may_start_an_instance(void)
 }
 
 static void
+test_tombstones_of_earlier_releases(void)
+{
+    Fixture fixture;
+
+    fixture_init(&fixture);
+    g_autoptr(MskDb) db = fixture_db(&fixture, MSK_DB_USE);
+
+    g_assert_true(msk_db_run(db,
+                             "INSERT INTO masakari_c_tombstones (host_uuid, instance_uuid, kind, "
+                             "since) VALUES ('h1', ?, 'stopped', 1), ('h2', ?, 'crashed', 1)",
+                             MSK_DB_ARGS(MSK_DB_T("guest"), MSK_DB_T("guest")), NULL, NULL));
+    g_assert_cmpint(tombstone_on(&fixture, "h1"), ==, MSK_TOMBSTONE_ABANDONED);
+    g_assert_cmpint(tombstone_on(&fixture, "h2"), ==, MSK_TOMBSTONE_ABANDONED);
+    fixture_clear(&fixture);
+}
+
+static void
 test_an_outdated_change_is_refused(void)
 {
     const MskClaimRef lease = {.engine_uuid = "aaaaaaaa-0000-4000-8000-000000000001"};
@@ -202,5 +219,7 @@ main(int argc, char **argv)
                     test_a_host_that_is_added_again_inherits);
     g_test_add_func("/placements/a_late_reading_does_not_end_an_outage",
                     test_a_late_reading_does_not_end_an_outage);
+    g_test_add_func("/placements/tombstones_of_earlier_releases",
+                    test_tombstones_of_earlier_releases);
     return g_test_run();
 }
