@@ -92,7 +92,7 @@ msk_note_from_engine(MskInstanceRecord *record, MskDownNotice kind, MskWallTime 
                      MskRecordTime now)
 {
     /* The caller has decided that it should run, so a stop in the record is of an earlier run. */
-    if (record->run.state == MSK_RUN_STOPPED || record->run.state == MSK_RUN_VANISHED) {
+    if (record->run.state == MSK_RUN_STOPPED) {
         record->run.state = MSK_RUN_OUTDATED;
     }
     note_failure(record, kind, failed_at, false, NULL, now);
@@ -163,8 +163,9 @@ is_of_given_up_failure(const MskInstanceRecord *record, const MskInstanceNotice 
                        int64_t number)
 {
     if (record->is_outage_given_up &&
-        (ends_outage(notice->kind) || notice->kind == MSK_NOTICE_HANGS)) {
-        return true; /* a guest without its disks does not answer */
+        (ends_outage(notice->kind) || notice->kind == MSK_NOTICE_HANGS ||
+         (notice->kind == MSK_NOTICE_STORAGE_FAILED && number != 0))) {
+        return true; /* also the hang, as a guest without its disks does not answer */
     }
     if (number != 0) {
         return msk_was_given_up_off(record) || msk_is_later(record->since, notice->arrived_at);

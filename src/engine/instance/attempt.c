@@ -327,13 +327,6 @@ read_last_run(MskAttempt *self)
     msk_instance_record_free(self->record);
     self->facts.record = self->record = record;
     record->restart = self->state;
-    /* In a flow with hooks, or without the stop task, a hook may stop the guest that hangs. */
-    if (self->facts.incident == MSK_INCIDENT_IMPAIRED && record->run.state == MSK_RUN_STOPPED &&
-        record->run.number == record->failed_run &&
-        (msk_hooks_have_begun(recovery, MSK_TASK_STOP) ||
-         !msk_recovery_flow_has(recovery->tasks, MSK_TASK_STOP))) {
-        record->run.state = MSK_RUN_OUTDATED;
-    }
     return !self->observation.is_elsewhere || self->server == NULL || self->server->host == NULL ||
            follow_to_other_host(self);
 }

@@ -75,7 +75,10 @@ msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRe
     }
     self->is_outage_given_up |= self->state == MSK_DOWN_STORAGE_FAILED;
     self->is_given_up = true;
-    self->failed_run = self->run.number;
+    /* A later run that is in progress has not failed, so it ends the give-up at once. */
+    if (is_host_missing || self->state == MSK_AT_REST || self->run.state != MSK_RUN_RUNNING) {
+        self->failed_run = self->run.number;
+    }
     msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
 }
 

@@ -21,11 +21,12 @@
     "WHEN " IS_CLAIMED " THEN 1 ELSE 0 END, " MSK_SELECT_CLOCK_AHEAD ", " MSK_RUN_COLUMNS          \
     " FROM masakari_c_instance_records d LEFT JOIN masakari_c_runs r ON r.host_uuid = "            \
     "d.host_uuid AND r.instance_uuid = d.instance_uuid WHERE "
-/* The instances of a host that have a run and no record. */
-#define SELECT_RUNS                                                                                \
+/* The runs that have no record d that meets a condition. */
+#define SELECT_RUNS_WITHOUT(condition)                                                             \
     "SELECT r.host_uuid, r.instance_uuid, " MSK_SELECT_CLOCK_AHEAD ", " MSK_RUN_COLUMNS            \
     " FROM masakari_c_runs r WHERE NOT EXISTS (SELECT 1 FROM masakari_c_instance_records d WHERE " \
-    "d.host_uuid = r.host_uuid AND d.instance_uuid = r.instance_uuid) AND r.host_uuid = ?"
+    "d.host_uuid = r.host_uuid AND d.instance_uuid = r.instance_uuid" condition ") AND "
+#define SELECT_RUNS SELECT_RUNS_WITHOUT("") "r.host_uuid = ?"
 #define IS_DOWN                                                                                    \
     "d.state IN ('host_stopping', 'storage_failed', 'waiting', 'undecided', 'recovering')"
 
@@ -187,6 +188,7 @@ typedef struct {
     const char *key; /* (nullable) the argument of @sql */
     const char *host_uuid;
     const char *uuid;
+    MskRecordTime before;
     GPtrArray *rows;
     MskInstanceRecord *row;
 } Query;
@@ -289,6 +291,32 @@ msk_store_instance_records(MskStore *self, const char *host_uuid, GPtrArray **re
 {
     Query query = {.sql = SELECT "d.host_uuid = ?", .key = host_uuid};
     MskStoreResult result = msk_store_look(self, list_host_work, &query, error);
+
+    return msk_rows_hand_over_list(result, ret, query.rows);
+}
+
+static MskStoreResult
+unnoted_work(MskDb *db, void *data, GError **error)
+{
+    Query *query = data;
+
+    g_clear_pointer(&query->rows, g_ptr_array_unref);
+    query->rows = msk_rows_read(
+        db,
+        SELECT_RUNS_WITHOUT(
+            " AND (d.state <> 'at_rest' OR d.failed_run >= r.number)") "r.ended_at > 0 AND "
+                                                                       "r.ended_at < ? AND r.state "
+                                                                       "IN ('crashed', 'vanished')",
+        MSK_DB_ARGS(MSK_DB_I(query->before.us)), read_run_only,
+        (GDestroyNotify) msk_instance_record_free, error);
+    return query->rows != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_unnoted_ends(MskStore *self, MskRecordTime before, GPtrArray **ret, GError **error)
+{
+    Query query = {.before = before};
+    MskStoreResult result = msk_store_look(self, unnoted_work, &query, error);
 
     return msk_rows_hand_over_list(result, ret, query.rows);
 }

@@ -28,6 +28,11 @@ MskStoreResult msk_store_down_list(MskStore *self, const char *host_uuid, GPtrAr
 MskStoreResult msk_store_instance_records(MskStore *self, const char *host_uuid, GPtrArray **ret,
                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+/** msk_store_unnoted_ends: the runs that crashed or vanished before @before, and that no record has
+ *  taken up. @ret: (element-type MskInstanceRecord) with only the run. Returns: DONE. */
+MskStoreResult msk_store_unnoted_ends(MskStore *self, MskRecordTime before, GPtrArray **ret,
+                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 /** msk_store_instance_record: @ret: (out) (transfer full) at rest if there is no row.
  *  Returns: DONE. */
 MskStoreResult msk_store_instance_record(MskStore *self, const char *host_uuid, const char *uuid,
