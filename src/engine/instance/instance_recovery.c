@@ -154,6 +154,25 @@ end_start_task(MskAttempt *self)
     return save_state(self) ? MSK_PHASE_CONFIRM : MSK_PHASE_ENDED;
 }
 
+static bool
+store_expected_stop(MskRecordChange *change, void *data)
+{
+    MskInstanceState *state = data;
+
+    state->own_stop = MAX(state->own_stop, MSK_OWN_STOP_REQUESTED);
+    state->stopped_run = change->instance->run.number;
+    return store_state(change, state);
+}
+
+/* A hook may stop the guest that hangs, which must not be taken for its owner's stop.
+ * Returns: false when the recovery was stopped. */
+static bool
+expect_stop_by_hook(MskAttempt *self)
+{
+    return self->facts.incident != MSK_INCIDENT_IMPAIRED ||
+           msk_recovery_change(self->recovery, store_expected_stop, &self->state, NULL);
+}
+
 /* For a flow without the stop task. It reads only the record, as Nova stores a fault for each
  * query of the hypervisor about an instance that is down. */
 static Request
@@ -196,25 +215,6 @@ continue_stop(MskAttempt *self, Request last)
     return request_stop(self);
 }
 
-static bool
-store_expected_stop(MskRecordChange *change, void *data)
-{
-    MskInstanceState *state = data;
-
-    state->own_stop = MAX(state->own_stop, MSK_OWN_STOP_REQUESTED);
-    state->stopped_run = change->instance->run.number;
-    return store_state(change, state);
-}
-
-/* A hook may stop the guest that hangs, which must not be taken for its owner's stop.
- * Returns: false when the recovery was stopped. */
-static bool
-expect_stop_by_hook(MskAttempt *self)
-{
-    return self->facts.incident != MSK_INCIDENT_IMPAIRED ||
-           msk_recovery_change(self->recovery, store_expected_stop, &self->state, NULL);
-}
-
 static MskInstancePhase
 stop_instance(MskAttempt *self)
 {
@@ -226,9 +226,7 @@ stop_instance(MskAttempt *self)
             return verdict == MSK_VERDICT_RUNNING ? end_start_task(self) : MSK_PHASE_ENDED;
         }
         if (msk_hooks_due(self->recovery, MSK_TASK_STOP)) {
-            /* A snapshot during the hooks gives the same guest a new run. */
-            bool goes_on = expect_stop_by_hook(self) &&
-                           msk_attempt_run_hooks(self, MSK_TASK_STOP) && expect_stop_by_hook(self);
+            bool goes_on = expect_stop_by_hook(self) && msk_attempt_run_hooks(self, MSK_TASK_STOP);
 
             return goes_on ? MSK_PHASE_STOP : MSK_PHASE_ENDED;
         }
