@@ -202,14 +202,6 @@ history_of(MskRecovery *recovery, const char *name)
     return state == MSK_PROGRESS_FAILURE ? MSK_EXEC_FAILED : MSK_EXEC_UNKNOWN;
 }
 
-bool
-msk_hooks_have_begun(MskRecovery *recovery, unsigned before)
-{
-    const MskExecTask *first = next_hook(recovery, before);
-
-    return first != NULL && history_of(recovery, first->name) != MSK_EXEC_NEVER;
-}
-
 /* Returns: (transfer full) (nullable) why it failed, or must not be run. */
 static char *
 run_unless_done(MskRecovery *recovery, const MskExecTask *hook, const MskExecProgram *program,

@@ -27,6 +27,3 @@ void msk_skip_hooks(MskRecovery *recovery, unsigned before);
 
 /** msk_hooks_due: whether any before task @before has yet to run. */
 bool msk_hooks_due(const MskRecovery *recovery, unsigned before);
-
-/** msk_hooks_have_begun: whether an earlier attempt has started the next program before @before. */
-bool msk_hooks_have_begun(MskRecovery *recovery, unsigned before);

@@ -76,7 +76,7 @@ bool msk_attempt_pause(MskAttempt *self, int64_t duration_us);
 bool msk_attempt_wait_for_poll(MskAttempt *self);
 /** msk_attempt_back_off: after a failure. @retry_after_s: 0, or the pause that Nova asks for. */
 bool msk_attempt_back_off(MskAttempt *self, unsigned retry_after_s);
-/** msk_attempt_run_hooks: as msk_run_hooks(). */
+/** msk_attempt_run_hooks: those of the flow that come before the task @before. */
 bool msk_attempt_run_hooks(MskAttempt *self, unsigned before);
 
 /* ---- the ways to end ------------------------------------------------------------------------- */

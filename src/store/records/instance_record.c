@@ -82,19 +82,6 @@ msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRe
     msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
 }
 
-MskRecordTime
-msk_instance_failed_at(const MskInstanceRecord *self)
-{
-    return (MskRecordTime){self->failed_at.wall_us != 0 ? self->failed_at.wall_us + self->ahead_us
-                                                        : 0};
-}
-
-bool
-msk_down_awaits_shutdown(const MskInstanceRecord *self)
-{
-    return self->state == MSK_DOWN_HOST_STOPPING;
-}
-
 const char *
 msk_down_state_name(MskDownState state)
 {

@@ -84,14 +84,6 @@ typedef struct {
     MskWallTime failed_at;     /* that failure by its monitor's clock */
     bool has_left;             /* it is no longer on this host */
 
-    /* Derived from the above, for code that does not use the run yet. */
-    bool clocks_agree;
-    bool is_superseded;
-    bool ran_until_boot;
-    MskWallTime ran_at;
-    MskWallTime stopped_at;
-    MskWallTime died_at;
-
     /* What was done for it. */
     MskAttempts attempts;
     char *notification_uuid; /* (nullable) the receipt of its recovery */
@@ -163,18 +155,12 @@ const char *msk_down_describe(const MskInstanceRecord *self);
 /** msk_down_find: @rows: (element-type MskInstanceRecord) Returns: (nullable) */
 const MskInstanceRecord *msk_down_find(const GPtrArray *rows, const char *uuid);
 
-/** msk_down_awaits_shutdown: whether its host has begun to shut down, and has not been seen to go
- * down. */
-bool msk_down_awaits_shutdown(const MskInstanceRecord *self);
 /** msk_down_was_lost_with_host: whether it ran until its host shut down or crashed, whatever Nova
  *  or libvirt say of it now. @self: (nullable) */
 bool msk_down_was_lost_with_host(const MskInstanceRecord *self);
 
 /** msk_down_has_crashed: also if its host was shutting down, which then decides its need. */
 bool msk_down_has_crashed(const MskInstanceRecord *self);
-
-/** msk_instance_failed_at: Returns: failed_at on the records' clock; 0 if it has not failed. */
-MskRecordTime msk_instance_failed_at(const MskInstanceRecord *self);
 
 /** msk_was_given_up_off: whether it had no QEMU process then, so that any later one is new.
  *  @self: (nullable) */

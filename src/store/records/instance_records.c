@@ -121,13 +121,6 @@ read_row(MskDbStatement *row)
     self->ahead_us = msk_db_int(row, N_COLUMNS + 1);
     msk_instance_record_set_run(self,
                                 msk_run_later_of(noted, msk_rows_read_run(row, N_COLUMNS + 2)));
-    self->clocks_agree = true;
-    self->is_superseded =
-        self->run.number != self->failed_run || self->run.state >= MSK_RUN_STOPPED;
-    self->ran_until_boot = self->run.state == MSK_RUN_HOST_DOWN && self->state != MSK_AT_REST;
-    self->stopped_at.wall_us =
-        self->run.state == MSK_RUN_STOPPED ? self->run.changed_at.wall_us : 0;
-    self->died_at.wall_us = self->run.state == MSK_RUN_CRASHED ? self->run.changed_at.wall_us : 0;
     return self;
 }
 
