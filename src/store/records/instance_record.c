@@ -75,33 +75,11 @@ msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRe
     }
     self->is_outage_given_up |= self->state == MSK_DOWN_STORAGE_FAILED;
     self->is_given_up = true;
-    self->failed_run = self->run.number;
+    /* A later run that is in progress has not failed, so it ends the give-up at once. */
+    if (is_host_missing || self->state == MSK_AT_REST || self->run.state != MSK_RUN_RUNNING) {
+        self->failed_run = self->run.number;
+    }
     msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
-}
-
-void
-msk_instance_record_keep_off(MskInstanceRecord *self, MskRecordTime now)
-{
-    self->need = MSK_NEED_RESTART_AFTER_CRASH;
-    self->reported_at = now;
-    self->restart.own_stop = MSK_OWN_STOP_NONE;
-    self->is_outage_given_up |= self->state == MSK_DOWN_STORAGE_FAILED;
-    self->is_given_up = true;
-    self->failed_run = self->run.number;
-    msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
-}
-
-MskRecordTime
-msk_instance_failed_at(const MskInstanceRecord *self)
-{
-    return (MskRecordTime){self->failed_at.wall_us != 0 ? self->failed_at.wall_us + self->ahead_us
-                                                        : 0};
-}
-
-bool
-msk_down_awaits_shutdown(const MskInstanceRecord *self)
-{
-    return self->state == MSK_DOWN_HOST_STOPPING;
 }
 
 const char *
