@@ -28,6 +28,7 @@ engine = static_library('engine',
   'nova/survey_instances.c', 'plan/forecast.c', 'plan/instance_rules.c', 'plan/planner.c',
   'core/instance_notice.c', 'core/should_run.c',
   'core/down_count.c', 'libvirt/unreported_crash.c', 'plan/gauges.c', 'plan/lapses.c',
+  'plan/repack.c', 'plan/room.c', 'plan/steering.c',
   'plan/room_watch.c', 'plan/shared_plan.c', 'plan/survey.c', 'planned/next_step.c',
   'planned/work_commands.c', 'planned/work_plan.c', 'planned/work_run.c', 'planned/work_step.c',
   'settings/engine_flows.c', 'settings/engine_settings.c', 'settings/recovery_flow.c',
@@ -35,7 +36,7 @@ engine = static_library('engine',
 engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependencies)
 
 foreach name : [
-    'plan/lapses',
+    'plan/lapses', 'plan/repack', 'plan/steering',
     'core/instance_notice', 'core/should_run', 'core/outage_log',
     'core/engine_metrics', 'core/triage', 'core/versioned_events', 'core/wishes', 'host/gates',
     'host/liveness', 'host/next_step', 'host/silence',

@@ -136,6 +136,9 @@ static const MskReasonType types[MSK_N_REASONS] = {
     [MSK_REASON_NO_ROOM] =
         {"no_room", MSK_CAUSE_CAPACITY, "no host has room for it",
          "enable a host that is disabled or on maintenance, add one, or move instances elsewhere"},
+    [MSK_REASON_ONLY_MAINTENANCE] = {"only_maintenance", MSK_CAUSE_CAPACITY,
+                                     "only a host that is on maintenance can take it",
+                                     "end that maintenance, or add a host"},
     [MSK_REASON_ROOM_UNKNOWN] = {"room_unknown", MSK_CAUSE_UNKNOWN,
                                  "the room on the other hosts is not known", NULL},
     [MSK_REASON_HOSTS_UNKNOWN] = {"room_unknown", MSK_CAUSE_UNKNOWN,

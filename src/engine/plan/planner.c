@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/number.h"
+#include "engine/plan/repack.h"
 
 void
 msk_instance_free(MskInstance *self)
@@ -132,193 +133,37 @@ msk_plan_sort_moves(GPtrArray *instances)
 
 /* ---- one instance ------------------------------------------------------------------------ */
 
-/* A host that has not failed, with what the plan has left of its room. */
 typedef struct {
-    const MskTarget *host;
-    bool is_room_known;
-    bool is_taken; /* a reserved host, by one failed host */
-    MskAmounts free;
-    unsigned position; /* in the heap */
-} Slot;
-
-typedef struct {
-    const MskCloud *cloud;
-    GArray *slots;        /* Slot */
-    Slot **heap;          /* the same, as a binary heap by is_better() */
-    GArray *verdicts;     /* MskVerdict */
-    GHashTable *arrivals; /* MskGroup to a GPtrArray of the targets that the plan gives members */
-    bool ends_early;      /* at the first instance that finds no host */
+    MskRoom room;
+    GArray *verdicts;   /* MskVerdict */
+    MskDemand *demands; /* one for each verdict */
+    GPtrArray *movable; /* MskDemand: those that have a slot, and may get another */
+    int64_t effort;     /* that is left for msk_repack() */
+    bool has_tried_all; /* in this pass */
+    bool ends_early;    /* at the first instance that finds no host */
 } Plan;
 
-/* Where one instance may go. */
-typedef struct {
-    const MskVerdict *verdict;
-    const Slot *reserved; /* (nullable) only there */
-    const char *zone;     /* (nullable) */
-} Search;
-
-/* How far a host gets through the checks. */
-typedef enum { CLOSED, OTHER_ZONE, AGAINST_GROUP, NAME_TAKEN, TOO_FULL, FITS } Fit;
-
-static unsigned
-count_on(const GPtrArray *hosts, const MskTarget *host)
+static MskVerdict *
+verdict_at(const Plan *self, unsigned i)
 {
-    unsigned n = 0;
-
-    for (unsigned i = 0; hosts != NULL && i < hosts->len; i++) {
-        n += g_ptr_array_index(hosts, i) == host ? 1 : 0;
-    }
-    return n;
-}
-
-/* Nova counts the instance itself too, so an affinity group never leaves a failed host. */
-static bool
-group_allows(const Plan *self, const MskGroup *group, const MskTarget *host)
-{
-    unsigned n =
-        count_on(group->hosts, host) + count_on(g_hash_table_lookup(self->arrivals, group), host);
-
-    return group->policy == MSK_GROUP_AFFINITY ? n > 0 || group->is_incomplete
-                                               : n < group->max_per_host;
-}
-
-/* libvirt refuses a second domain of a name. Nova gives each domain a name of its own. */
-static bool
-is_name_taken(const Plan *self, const MskInstance *instance, const MskTarget *host)
-{
-    const GPtrArray *others = self->cloud->has_scheduler ? NULL : host->instances;
-
-    for (unsigned i = 0; instance->name != NULL && others != NULL && i < others->len; i++) {
-        const MskInstance *other = g_ptr_array_index(others, i);
-
-        if (g_strcmp0(other->name, instance->name) == 0 &&
-            !g_str_equal(other->uuid, instance->uuid)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Returns: a bit for each amount. */
-static unsigned
-find_lacks(const Slot *slot, const MskAmounts *needs)
-{
-    unsigned lacks = 0;
-
-    for (unsigned i = 0; slot->is_room_known && i < MSK_N_AMOUNTS; i++) {
-        int64_t most = slot->host->most.of[i] > 0 ? slot->host->most.of[i] : INT64_MAX;
-
-        lacks |= needs->of[i] > 0 && needs->of[i] > MIN(slot->free.of[i], most) ? 1U << i : 0;
-    }
-    return lacks;
-}
-
-static bool
-is_open(const Plan *self, const Search *search, const Slot *slot)
-{
-    if (search->reserved != NULL) {
-        return slot == search->reserved;
-    }
-    return slot->host->is_usable &&
-           (self->cloud->has_scheduler ||
-            g_strcmp0(slot->host->segment_uuid, search->verdict->source->segment_uuid) == 0);
-}
-
-static Fit
-check_fit(const Plan *self, const Search *search, const Slot *slot)
-{
-    const MskInstance *instance = search->verdict->instance;
-    const MskTarget *host = slot->host;
-
-    if (!is_open(self, search, slot)) {
-        return CLOSED;
-    }
-    if (search->zone != NULL && host->zone != NULL && strcmp(host->zone, search->zone) != 0 &&
-        !(search->reserved != NULL && host->joins_any_zone)) {
-        return OTHER_ZONE;
-    }
-    if (instance->group != NULL && !group_allows(self, instance->group, host)) {
-        return AGAINST_GROUP;
-    }
-    if (is_name_taken(self, instance, host)) {
-        return NAME_TAKEN;
-    }
-    return find_lacks(slot, &instance->needs) == 0 ? FITS : TOO_FULL;
-}
-
-static bool
-is_better(const Slot *one, const Slot *other)
-{
-    int64_t lead_mib = one->free.of[MSK_AMOUNT_MEMORY_MIB] - other->free.of[MSK_AMOUNT_MEMORY_MIB];
-
-    if (one->is_room_known != other->is_room_known) {
-        return one->is_room_known;
-    }
-    return lead_mib != 0 ? lead_mib > 0 : one < other;
-}
-
-/* Moves a slot down the heap until no better one is below it. */
-static void
-sink(const Plan *self, Slot *slot)
-{
-    Slot **heap = self->heap;
-
-    for (unsigned child = 2 * slot->position + 1; child < self->slots->len; child = 2 * child + 1) {
-        if (child + 1 < self->slots->len && is_better(heap[child + 1], heap[child])) {
-            child++;
-        }
-        if (is_better(slot, heap[child])) {
-            break;
-        }
-        heap[child]->position = slot->position;
-        heap[slot->position] = heap[child];
-        slot->position = child;
-    }
-    heap[slot->position] = slot;
-}
-
-/* The best slot that fits is mostly at the top of the heap. Checking all hosts for each instance
- * would make the forecast of a large cloud quadratic. Returns: (nullable) */
-static Slot *
-choose(const Plan *self, const Search *search)
-{
-    unsigned pending[sizeof(unsigned) * CHAR_BIT + 1] = {0}; /* one position for each level */
-    unsigned n_pending = 1;
-    Slot *best = NULL;
-
-    while (n_pending > 0) {
-        unsigned position = pending[--n_pending];
-
-        if (position >= self->slots->len ||
-            (best != NULL && is_better(best, self->heap[position]))) {
-            continue;
-        }
-        g_assert(self->heap[position] != NULL);
-        if (check_fit(self, search, self->heap[position]) == FITS) {
-            best = self->heap[position];
-        } else {
-            pending[n_pending++] = 2 * position + 2;
-            pending[n_pending++] = 2 * position + 1;
-        }
-    }
-    return best;
+    return &g_array_index(self->verdicts, MskVerdict, i);
 }
 
 /* The reason is the check that the most suitable host has failed. */
 static void
-explain(const Plan *self, const Search *search, MskVerdict *verdict)
+explain(const Plan *self, const MskDemand *demand, MskVerdict *verdict)
 {
     const MskInstance *instance = verdict->instance;
-    Fit best = CLOSED;
+    MskFit best = MSK_FIT_CLOSED;
     unsigned lacks = UINT_MAX;
 
-    for (unsigned i = 0; i < self->slots->len; i++) {
-        const Slot *slot = &g_array_index(self->slots, Slot, i);
-        Fit fit = check_fit(self, search, slot);
+    for (unsigned i = 0; i < self->room.n_slots; i++) {
+        const MskSlot *slot = &self->room.slots[i];
+        MskFit fit = msk_room_check(&self->room, demand, slot);
 
         best = MAX(best, fit);
-        if (fit == TOO_FULL) {
-            lacks &= find_lacks(slot, &instance->needs);
+        if (fit == MSK_FIT_TOO_FULL) {
+            lacks &= msk_slot_lacks(slot, &instance->needs);
             verdict->most_free_mib =
                 MAX(verdict->most_free_mib, slot->free.of[MSK_AMOUNT_MEMORY_MIB]);
         }
@@ -326,92 +171,167 @@ explain(const Plan *self, const Search *search, MskVerdict *verdict)
     if (verdict->source->is_unlisted) {
         verdict->reason = MSK_REASON_HOSTS_UNKNOWN;
         verdict->fate = MSK_FATE_UNCERTAIN;
-    } else if (best == TOO_FULL) {
+    } else if (best == MSK_FIT_TOO_FULL) {
         verdict->reason = MSK_REASON_NO_ROOM;
         verdict->lacks = lacks;
         verdict->fate = instance->is_exact ? MSK_FATE_STAYS : MSK_FATE_UNCERTAIN;
-    } else if (best == NAME_TAKEN) {
+    } else if (best == MSK_FIT_NAME_TAKEN) {
         verdict->reason = MSK_REASON_NAME_TAKEN;
-    } else if (best == AGAINST_GROUP) {
+    } else if (best == MSK_FIT_AGAINST_GROUP) {
         verdict->reason = instance->group->policy == MSK_GROUP_AFFINITY ? MSK_REASON_AFFINITY
                                                                         : MSK_REASON_ANTI_AFFINITY;
-    } else if (best == OTHER_ZONE) {
+    } else if (best == MSK_FIT_OTHER_ZONE) {
         verdict->reason = MSK_REASON_ZONE;
     }
 }
 
+/* For a demand that has a slot. */
 static void
-take(Plan *self, const MskInstance *instance, Slot *slot)
+conclude(const MskDemand *demand, MskVerdict *verdict)
 {
-    /* It is tried again, but must not keep others out for ever. */
-    bool was_refused = instance->n_setbacks > 0;
+    const MskInstance *instance = demand->instance;
+    const MskTarget *target = demand->slot->host;
 
-    for (unsigned i = 0; !was_refused && i < MSK_N_AMOUNTS; i++) {
-        slot->free.of[i] -= instance->needs.of[i];
+    if (demand->zone == NULL && msk_demand(verdict).zone != NULL) {
+        verdict->reason = MSK_REASON_MAYBE_ZONE;
+    } else if (demand->takes_last_resort && target->drawback != MSK_REASON_NONE) {
+        verdict->reason = target->drawback;
+    } else if (instance->doubt != MSK_REASON_NONE) {
+        verdict->reason = instance->doubt;
+    } else if (demand->source->doubt != MSK_REASON_NONE) {
+        verdict->reason = demand->source->doubt;
+    } else {
+        verdict->reason = target->is_room_known ? MSK_REASON_NONE : MSK_REASON_ROOM_UNKNOWN;
     }
-    sink(self, slot);
-    /* Without a scheduler, only the plan keeps the members of a group apart. */
-    if (instance->group == NULL || (was_refused && self->cloud->has_scheduler)) {
-        return;
-    }
-    GPtrArray *hosts = g_hash_table_lookup(self->arrivals, instance->group);
-
-    if (hosts == NULL) {
-        hosts = g_ptr_array_new();
-        g_hash_table_insert(self->arrivals, (void *) (uintptr_t) instance->group, hosts);
-    }
-    g_ptr_array_add(hosts, (void *) (uintptr_t) slot->host);
-}
-
-/* @reserved: (nullable). Returns: whether the instance has got a target. */
-static bool
-place(Plan *self, MskVerdict *verdict, const Slot *reserved)
-{
-    const MskInstance *instance = verdict->instance;
-    Search search = {verdict, reserved,
-                     instance->is_pin_known ? instance->zone : verdict->source->zone};
-    Slot *slot = choose(self, &search);
-    MskReason doubt = instance->doubt != MSK_REASON_NONE ? instance->doubt : verdict->source->doubt;
-
-    if (slot == NULL && search.zone != NULL && !instance->is_pin_known) {
-        search.zone = NULL;
-        slot = choose(self, &search);
-        doubt = MSK_REASON_MAYBE_ZONE;
-    }
-    if (slot == NULL) {
-        explain(self, &search, verdict);
-        return false;
-    }
-    take(self, instance, slot);
-    verdict->target = slot->host;
-    verdict->reason =
-        doubt != MSK_REASON_NONE || slot->is_room_known ? doubt : MSK_REASON_ROOM_UNKNOWN;
+    verdict->target = target;
     verdict->fate = verdict->reason == MSK_REASON_NONE ? MSK_FATE_RECOVERED : MSK_FATE_UNCERTAIN;
     verdict->lacks = 0;
-    return true;
+}
+
+static bool
+is_waiting(const Plan *self, unsigned i)
+{
+    return self->demands[i].slot == NULL &&
+           msk_reason_type(verdict_at(self, i)->reason)->cause == MSK_CAUSE_CAPACITY;
+}
+
+static bool
+is_movable(const MskDemand *demand)
+{
+    return demand->reserved == NULL && demand->instance->n_setbacks == 0;
+}
+
+/* Whether only what the plan has given to others keeps it from a host. */
+static bool
+is_crowded_out(const Plan *self, const MskDemand *demand)
+{
+    for (unsigned i = 0; i < self->room.n_slots; i++) {
+        const MskSlot *slot = &self->room.slots[i];
+
+        if (slot->n_arrivals > 0 && msk_room_fits_alone(&self->room, demand, slot)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Looks for other targets for the instances that have one, so that @n more find room. */
+static bool
+make_room(Plan *self, MskDemand *const *demands, unsigned n)
+{
+    unsigned n_before = self->movable->len;
+
+    for (unsigned i = 0; i < n; i++) {
+        if (is_movable(demands[i])) {
+            g_ptr_array_add(self->movable, demands[i]);
+        }
+    }
+    if (msk_repack(&self->room, self->movable, &self->effort)) {
+        return true;
+    }
+    g_ptr_array_set_size(self->movable, (int) n_before);
+    return false;
+}
+
+/* @demands: this one, and the @n - 1 that follow it in the pass. Mostly all of them fit, and one
+ * search is enough. Otherwise each is admitted in its turn if it fits beside those before it. */
+static bool
+find_slot(Plan *self, MskDemand *const *demands, unsigned n)
+{
+    MskDemand *demand = demands[0];
+    MskSlot *slot = msk_room_choose(&self->room, demand);
+
+    if (slot != NULL) {
+        msk_room_take(&self->room, demand, slot);
+        if (is_movable(demand)) {
+            g_ptr_array_add(self->movable, demand);
+        }
+        return true;
+    }
+    if (self->effort <= 0 || !is_movable(demand) || !is_crowded_out(self, demand)) {
+        return false;
+    }
+    if (!self->has_tried_all && n > 1) {
+        self->has_tried_all = true;
+        if (make_room(self, demands, n)) {
+            return true;
+        }
+    }
+    return make_room(self, demands, 1);
+}
+
+/* Returns: whether the first of @demands has got a target. */
+static bool
+place(Plan *self, MskDemand *const *demands, unsigned n)
+{
+    MskDemand *demand = demands[0];
+
+    if (demand->slot != NULL || find_slot(self, demands, n)) {
+        return true;
+    }
+    if (demand->zone != NULL && !demand->instance->is_pin_known) {
+        demand->zone = NULL;
+        if (find_slot(self, demands, n)) {
+            return true;
+        }
+    }
+    explain(self, demand, verdict_at(self, (unsigned) (demand - self->demands)));
+    return false;
 }
 
 /* ---- all instances ----------------------------------------------------------------------- */
 
+/* The two ways of a recovery method, and after them the hosts that have a drawback. */
+enum { FIRST_WAY, SECOND_WAY, LAST_RESORT };
+
 static bool
-is_waiting(const MskVerdict *verdict)
+takes_any_host(const MskTarget *source, unsigned pass)
 {
-    return verdict->target == NULL &&
-           (msk_reason_type(verdict->reason)->cause == MSK_CAUSE_CAPACITY);
+    return pass == LAST_RESORT ? source->ways[FIRST_WAY] == MSK_WAY_ANY_HOST ||
+                                     source->ways[SECOND_WAY] == MSK_WAY_ANY_HOST
+                               : source->ways[pass] == MSK_WAY_ANY_HOST;
 }
 
 static void
-use_any_host(Plan *self, unsigned way)
+use_any_host(Plan *self, unsigned pass)
 {
+    g_autofree MskDemand **demands = g_new(MskDemand *, self->verdicts->len + 1);
+    unsigned n = 0;
+
     for (unsigned i = 0; i < self->verdicts->len; i++) {
-        MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
-
-        if (verdict->source->ways[way] != MSK_WAY_ANY_HOST || !is_waiting(verdict)) {
-            continue;
+        if (takes_any_host(verdict_at(self, i)->source, pass) && is_waiting(self, i)) {
+            self->demands[i] = msk_demand(verdict_at(self, i));
+            self->demands[i].takes_last_resort = pass == LAST_RESORT;
+            demands[n++] = &self->demands[i];
         }
-        bool is_last_way = way == 1 || verdict->source->ways[1] == MSK_WAY_NONE;
+    }
+    self->has_tried_all = false;
+    for (unsigned i = 0; i < n; i++) {
+        bool is_last_way =
+            pass != FIRST_WAY || demands[i]->source->ways[SECOND_WAY] == MSK_WAY_NONE;
 
-        if (!place(self, verdict, NULL) && self->ends_early && is_last_way && is_waiting(verdict)) {
+        if (!place(self, &demands[i], n - i) && self->ends_early && is_last_way &&
+            is_waiting(self, (unsigned) (demands[i] - self->demands))) {
             return;
         }
     }
@@ -436,18 +356,6 @@ msk_plan_reserved(const MskCloud *cloud, const MskTarget *source)
     return hosts;
 }
 
-/* Returns: (nullable) */
-static Slot *
-find_slot(const Plan *self, const MskTarget *host)
-{
-    for (unsigned i = 0; i < self->slots->len; i++) {
-        if (g_array_index(self->slots, Slot, i).host == host) {
-            return &g_array_index(self->slots, Slot, i);
-        }
-    }
-    return NULL;
-}
-
 /* Returns: (transfer container) (element-type MskTarget) */
 static GPtrArray *
 list_reserved(const MskCloud *cloud, const MskTarget *source)
@@ -470,25 +378,28 @@ list_reserved(const MskCloud *cloud, const MskTarget *source)
 static void
 use_reserved_host(Plan *self, const MskTarget *source)
 {
-    g_autoptr(GPtrArray) hosts = list_reserved(self->cloud, source);
+    g_autoptr(GPtrArray) hosts = list_reserved(self->room.cloud, source);
 
     for (unsigned k = 0; k < hosts->len; k++) {
-        Slot *slot = find_slot(self, g_ptr_array_index(hosts, k));
+        MskSlot *slot = msk_room_find(&self->room, g_ptr_array_index(hosts, k));
         bool has_refused = false;
 
         if (slot == NULL || slot->is_taken) {
             continue;
         }
         for (unsigned i = 0; i < self->verdicts->len; i++) {
-            MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
-            bool is_off = !is_to_run(verdict->instance) && !self->cloud->has_scheduler;
+            const MskVerdict *verdict = verdict_at(self, i);
+            MskDemand *demand = &self->demands[i];
+            bool is_off = !is_to_run(verdict->instance) && !self->room.cloud->has_scheduler;
 
             /* Those that are off come last, and alone do not keep it if it has refused another. */
-            if (verdict->source != source || !is_waiting(verdict) ||
+            if (verdict->source != source || !is_waiting(self, i) ||
                 (is_off && has_refused && !slot->is_taken)) {
                 continue;
             }
-            if (place(self, verdict, slot)) {
+            *demand = msk_demand(verdict);
+            demand->reserved = slot;
+            if (place(self, &demand, 1)) {
                 slot->is_taken = true;
             } else {
                 has_refused = has_refused || !is_off;
@@ -523,45 +434,41 @@ first_verdict(const MskTarget *source, const MskInstance *instance)
     return verdict;
 }
 
+/* Returns: (transfer full) (element-type MskVerdict) in the order of the moves. */
 static GArray *
-make_plan(const MskCloud *cloud, const GPtrArray *failed, bool ends_early)
+list_verdicts(const GPtrArray *failed)
 {
-    g_autoptr(GHashTable) is_failed = g_hash_table_new(NULL, NULL);
-    g_autoptr(GHashTable) arrivals =
-        g_hash_table_new_full(NULL, NULL, NULL, (GDestroyNotify) g_ptr_array_unref);
-    g_autoptr(GArray) slots = g_array_sized_new(FALSE, FALSE, sizeof(Slot), cloud->hosts->len);
-    g_autofree Slot **heap = g_new0(Slot *, cloud->hosts->len + 1);
-    Plan self = {cloud,    slots,     heap, g_array_new(FALSE, FALSE, sizeof(MskVerdict)),
-                 arrivals, ends_early};
+    GArray *verdicts = g_array_new(FALSE, FALSE, sizeof(MskVerdict));
 
     for (unsigned i = 0; i < failed->len; i++) {
-        MskTarget *source = g_ptr_array_index(failed, i);
+        const MskTarget *source = g_ptr_array_index(failed, i);
 
-        g_hash_table_add(is_failed, source);
         for (unsigned k = 0; source->instances != NULL && k < source->instances->len; k++) {
             MskVerdict verdict = first_verdict(source, g_ptr_array_index(source->instances, k));
 
             if (!verdict.instance->is_held) {
-                g_array_append_val(self.verdicts, verdict);
+                g_array_append_val(verdicts, verdict);
             }
         }
     }
-    for (unsigned i = 0; i < cloud->hosts->len; i++) {
-        const MskTarget *host = g_ptr_array_index(cloud->hosts, i);
-        Slot slot = {.host = host,
-                     .is_room_known = host->is_room_known,
-                     .free = host->free,
-                     .position = slots->len};
+    g_array_sort(verdicts, compare_verdicts);
+    return verdicts;
+}
 
-        if (!g_hash_table_contains(is_failed, host)) {
-            g_array_append_val(slots, slot);
-        }
-    }
-    for (unsigned i = slots->len; i > 0; i--) {
-        sink(&self, &g_array_index(slots, Slot, i - 1));
-    }
-    g_array_sort(self.verdicts, compare_verdicts);
-    for (unsigned way = 0; way < 2; way++) {
+static GArray *
+make_plan(const MskCloud *cloud, const GPtrArray *failed, bool ends_early)
+{
+    GArray *verdicts = list_verdicts(failed);
+    g_autofree MskDemand *demands = g_new0(MskDemand, verdicts->len + 1);
+    g_autoptr(GPtrArray) movable = g_ptr_array_sized_new(verdicts->len);
+    Plan self = {.verdicts = verdicts,
+                 .demands = demands,
+                 .movable = movable,
+                 .effort = MSK_REPACK_EFFORT,
+                 .ends_early = ends_early};
+
+    msk_room_init(&self.room, cloud, failed);
+    for (unsigned way = FIRST_WAY; way <= SECOND_WAY; way++) {
         for (unsigned i = 0; i < failed->len; i++) {
             const MskTarget *source = g_ptr_array_index(failed, i);
 
@@ -571,7 +478,16 @@ make_plan(const MskCloud *cloud, const GPtrArray *failed, bool ends_early)
         }
         use_any_host(&self, way);
     }
-    return self.verdicts;
+    if (self.room.has_last_resort && !cloud->spares_last_resort && !ends_early) {
+        use_any_host(&self, LAST_RESORT);
+    }
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        if (demands[i].slot != NULL) {
+            conclude(&demands[i], verdict_at(&self, i));
+        }
+    }
+    msk_room_clear(&self.room);
+    return verdicts;
 }
 
 GArray *
@@ -586,6 +502,15 @@ msk_plan_until_full(const MskCloud *cloud, const GPtrArray *failed)
     return make_plan(cloud, failed, true);
 }
 
+static bool
+is_preferred(const MskTarget *one, const MskTarget *other)
+{
+    if ((one->drawback == MSK_REASON_NONE) != (other->drawback == MSK_REASON_NONE)) {
+        return one->drawback == MSK_REASON_NONE;
+    }
+    return one->free.of[MSK_AMOUNT_MEMORY_MIB] > other->free.of[MSK_AMOUNT_MEMORY_MIB];
+}
+
 MskTarget *
 msk_plan_allot(GPtrArray *targets, const MskInstance *instance, GPtrArray *refused)
 {
@@ -594,9 +519,7 @@ msk_plan_allot(GPtrArray *targets, const MskInstance *instance, GPtrArray *refus
     for (unsigned i = 0; i < targets->len; i++) {
         MskTarget *target = g_ptr_array_index(targets, i);
 
-        if (target->is_usable &&
-            (best == NULL ||
-             target->free.of[MSK_AMOUNT_MEMORY_MIB] > best->free.of[MSK_AMOUNT_MEMORY_MIB]) &&
+        if (target->is_usable && (best == NULL || is_preferred(target, best)) &&
             (refused == NULL || !g_ptr_array_find(refused, target, NULL))) {
             best = target;
         }

@@ -7,8 +7,9 @@
  * decide.
  *
  * The instances of all failed hosts are put into one order, and each gets the host with the most
- * free memory among those that its zone and its group allow. With Nova the scheduler chooses the
- * target, and the planner only forecasts that there is one.
+ * free memory among those that its zone and its group allow. If there is none, repack.h looks for
+ * other targets for the instances before it. So the order decides which instances get a host, but
+ * not whether all do. With Nova the scheduler chooses the target, unless steering.h objects.
  *
  * Pure. survey.h collects the input.
  */
@@ -97,8 +98,9 @@ typedef struct {
     MskWay ways[2];     /* of its recovery; the second is for the instances that the first leaves */
     MskReason obstacle; /* to its recovery */
     MskReason doubt;
-    char *taken_uuid; /* (nullable) of the reserved host that its recovery has taken */
-    char *stalled;    /* (nullable) the uuids of its instances whose storage is itself at fault */
+    MskReason drawback; /* it takes only the instances that no other host takes */
+    char *taken_uuid;   /* (nullable) of the reserved host that its recovery has taken */
+    char *stalled;      /* (nullable) the uuids of its instances whose storage is itself at fault */
 
     /* From lapses.h, for forecasts only. msk_plan() does not read them. */
     MskReason hold;          /* by the database and the options */
@@ -121,8 +123,9 @@ typedef struct {
 void msk_target_free(MskTarget *self);
 
 typedef struct {
-    GPtrArray *hosts;   /* MskTarget, the newest first */
-    bool has_scheduler; /* which chooses among all hosts, whatever their segments */
+    GPtrArray *hosts;        /* MskTarget, the newest first */
+    bool has_scheduler;      /* which chooses among all hosts, whatever their segments */
+    bool spares_last_resort; /* a host with a drawback takes no instances at all */
 } MskCloud;
 
 typedef enum { MSK_FATE_RECOVERED, MSK_FATE_UNCERTAIN, MSK_FATE_STAYS } MskFate;

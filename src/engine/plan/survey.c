@@ -381,6 +381,10 @@ msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **err
     for (unsigned i = 0; i < self->cloud.hosts->len; i++) {
         MskTarget *host = g_ptr_array_index(self->cloud.hosts, i);
 
+        /* Nova's scheduler knows nothing of maintenance. */
+        if (host->uuid != NULL && !host->is_in_service) {
+            host->drawback = MSK_REASON_ONLY_MAINTENANCE;
+        }
         host->is_usable = host->is_usable && !host->is_draining;
         host->is_in_service = host->is_in_service && !host->is_draining;
         host->is_usable = host->is_usable && !host->lacks_storage;

@@ -349,6 +349,38 @@ test_reserved_hosts(void)
 }
 
 static void
+test_a_member_gets_its_only_host(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskGroup *group = msk_survey_add_group(survey, "g", MSK_GROUP_ANTI_AFFINITY, 1);
+    MskTarget *failed = add_failed(survey, "f");
+
+    (void) add_host(survey, "large", 12);
+    msk_group_add(group, "c", NULL, add_host(survey, "small", 10));
+    (void) add_instance(failed, "a", 10, 1);
+    msk_group_add(group, "b", add_instance(failed, "b", 10, 0), failed);
+    assert_plan(survey, "a>small b>large");
+}
+
+static void
+test_a_host_on_maintenance_comes_last(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskTarget *failed = add_failed(survey, "f");
+
+    add_host(survey, "busy", 100)->drawback = MSK_REASON_ONLY_MAINTENANCE;
+    (void) add_host(survey, "t", 10);
+    (void) add_reserved(survey, "spare", 10);
+    (void) add_instance(failed, "a", 10, 0);
+    (void) add_instance(failed, "b", 10, 0);
+    (void) add_instance(failed, "c", 10, 0);
+    failed->ways[1] = MSK_WAY_RESERVED;
+    assert_plan(survey, "a>t b>spare c>busy?only_maintenance");
+    survey->cloud.spares_last_resort = true;
+    assert_plan(survey, "a>t b>spare c!no_room");
+}
+
+static void
 test_an_exclusion_comes_before_the_hosts_obstacle(void)
 {
     g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
@@ -409,6 +441,8 @@ main(int argc, char **argv)
     g_test_add_func("/planner/zones", test_zones);
     g_test_add_func("/planner/groups", test_groups);
     g_test_add_func("/planner/reserved", test_reserved_hosts);
+    g_test_add_func("/planner/only_host", test_a_member_gets_its_only_host);
+    g_test_add_func("/planner/last_resort", test_a_host_on_maintenance_comes_last);
     g_test_add_func("/planner/obstacles", test_an_exclusion_comes_before_the_hosts_obstacle);
     g_test_add_func("/planner/tolerated", test_tolerated_failures);
     return g_test_run();
