@@ -478,6 +478,12 @@ has_room(const SimHost *host)
 }
 
 static unsigned
+slots_of(const SimServer *server)
+{
+    return MAX(server->slots, 1);
+}
+
+static unsigned
 count_allocations(const SimHost *host)
 {
     unsigned n = 0;
@@ -485,7 +491,9 @@ count_allocations(const SimHost *host)
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         const SimServer *one = &cloud.servers[i];
 
-        n += one->vm_state != MSK_VM_DELETED && (one->host == host || one->claimed == host) ? 1 : 0;
+        n += one->vm_state != MSK_VM_DELETED && (one->host == host || one->claimed == host)
+                 ? slots_of(one)
+                 : 0;
     }
     return n;
 }
@@ -500,7 +508,8 @@ passes_filters(const SimServer *server, const SimHost *host)
         has_member = has_member ||
                      (cloud.servers[i].policy == server->policy && cloud.servers[i].host == host);
     }
-    return has_room(host) && (host->slots == 0 || count_allocations(host) < host->slots) &&
+    return has_room(host) &&
+           (host->slots == 0 || count_allocations(host) + slots_of(server) <= host->slots) &&
            (server->policy == MSK_GROUP_SOFT ||
             has_member == (server->policy == MSK_GROUP_AFFINITY));
 }
@@ -1453,13 +1462,12 @@ list_hypervisors(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *c
     return end_list(fault, error) ? g_steal_pointer(&answer) : NULL;
 }
 
-/* Each server takes one MiB. That a host is "full" is something that only the scheduler knows. */
+/* Each slot is one MiB. That a host is "full" is something that only the scheduler knows. */
 static bool
 read_room(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
           MskHypervisor *hypervisor, G_GNUC_UNUSED int64_t timeout_us, GError **error)
 {
     const SimHost *host = sim_find_host(hypervisor->id);
-    const MskAmounts slot = {.of[MSK_AMOUNT_MEMORY_MIB] = 1};
     SimFault fault;
 
     if (!begin_read("ask Placement", &fault, error)) {
@@ -1472,6 +1480,8 @@ read_room(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
         const SimServer *server = &cloud.servers[i];
 
         if (server->host == host || server->claimed == host || server->migrating_to == host) {
+            const MskAmounts slot = {.of[MSK_AMOUNT_MEMORY_MIB] = slots_of(server)};
+
             g_hash_table_insert(hypervisor->taken, g_strdup(server->uuid),
                                 g_memdup2(&slot, sizeof slot));
         }

@@ -140,6 +140,7 @@ typedef struct {
     bool ha_enabled;
     char *priority;   /* (nullable) */
     unsigned size;    /* in virtual processors */
+    unsigned slots;   /* that it takes of a host's; 0: one */
     bool is_excluded; /* by its metadata */
     bool has_vtpm;
     bool has_share;

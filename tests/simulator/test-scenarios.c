@@ -44,7 +44,7 @@ static struct {
     char **report;
     int64_t report_us;   /* when it is sent; 0: at the start, before any engine runs */
     unsigned n_failures; /* of the host, before */
-    unsigned slots;      /* of other1 to other3 */
+    unsigned slots[3];   /* of other1 to other3 */
     int64_t until_us;
     unsigned n_checks;  /* that are still to be made */
     int64_t changed_us; /* the last deed, or the last write of a record */
@@ -751,6 +751,7 @@ set_server(SimServer *server, const char *word)
         const char *word;
         unsigned *number;
     } numbers[] = {{"size=", &server->size},
+                   {"slots=", &server->slots},
                    {"forgotten=", &server->n_forgotten},
                    {"flaps=", &server->n_flaps},
                    {"refuses-stops=", &server->n_refused_stops},
@@ -893,6 +894,17 @@ find_monitors(char **words)
     misunderstand(words);
 }
 
+/* slots <n>, or one number for each of the three hosts */
+static void
+set_slots(char **words)
+{
+    for (unsigned i = 0; i < G_N_ELEMENTS(plan.slots); i++) {
+        const char *word = words[MIN(i + 1, g_strv_length(words) - 1)];
+
+        plan.slots[i] = (unsigned) strtoul(word, NULL, 10);
+    }
+}
+
 static void
 read_line(char **words)
 {
@@ -937,7 +949,7 @@ read_line(char **words)
     } else if (strcmp(word, "engine-on-host") == 0) {
         plan.has_engine_on_host = true;
     } else if (strcmp(word, "slots") == 0) {
-        plan.slots = number;
+        set_slots(words);
     } else if (strcmp(word, "silent") == 0) {
         cloud.n_silent = number;
     } else if (strcmp(word, "ignored-changes") == 0) {
@@ -1030,7 +1042,12 @@ compare_state(const char *wanted)
                               : server != NULL            ? describe_server(server)
                                                           : describe_host(sim_find_host(*name));
 
-        if (strcmp(is, parts[1]) != 0) {
+        g_autofree char *exactly =
+            server != NULL
+                ? g_strdup_printf("%.*s@%s", (int) strcspn(is, "@"), is, server->host->name)
+                : NULL;
+
+        if (strcmp(is, parts[1]) != 0 && g_strcmp0(exactly, parts[1]) != 0) {
             return g_strdup_printf("%s is %s, not %s", *name, is, parts[1]);
         }
     }
@@ -1192,7 +1209,7 @@ simulate(void *data)
     for (unsigned i = 1; i <= 3; i++) {
         g_autofree char *name = g_strdup_printf("other%u", i);
 
-        sim_add_host(name)->slots = plan.slots;
+        sim_add_host(name)->slots = plan.slots[i - 1];
     }
     cloud.hosts[cloud.n_hosts - 1].segment = plan.has_segment_per_cell ? 1 : 0;
     for (unsigned i = 0; sim_is_set(SIM_CHECK_DEVICES) && i < cloud.n_hosts; i++) {

@@ -300,8 +300,20 @@ refuse_unavailable(Move *self, const Try *try)
     }
 }
 
+static bool
+is_as_good_as_planned(const Move *self, const MskTarget *host)
+{
+    g_mutex_lock(&self->evacuation->lock);
+    bool has_room =
+        host->free.of[MSK_AMOUNT_MEMORY_MIB] >= self->instance->needs.of[MSK_AMOUNT_MEMORY_MIB];
+
+    g_mutex_unlock(&self->evacuation->lock);
+    return self->allotted == NULL || (has_room && host->drawback == MSK_REASON_NONE);
+}
+
 /* A start that an earlier try has requested may still take effect, so that host comes first. Then
- * one that has the instance defined, then the planner's choice. Returns: (nullable) */
+ * one that has the instance defined, unless the plan needs its room, then the planner's choice.
+ * Returns: (nullable) */
 static MskTarget *
 choose(Move *self, const Try *try)
 {
@@ -319,7 +331,8 @@ choose(Move *self, const Try *try)
             g_strcmp0(one->uuid, try->placement->target_uuid) == 0) {
             return allot(self, one);
         }
-        if (one->is_usable && msk_guest_search_find(&try->search, one->uuid)->server != NULL) {
+        if (one->is_usable && msk_guest_search_find(&try->search, one->uuid)->server != NULL &&
+            (one == self->allotted || is_as_good_as_planned(self, one))) {
             host = one;
         }
     }

@@ -26,6 +26,7 @@ typedef struct MskMove {
     MskVerdict verdict;          /* with an instance; it points into the round's plan */
     MskTarget *target; /* (nullable) the planner's choice, among the evacuation's targets */
     bool is_held;      /* the verdict keeps it from being tried in this round */
+    bool is_steered;   /* its request names the target of the verdict */
     bool is_given_up;  /* since it began: what is under way is followed, and nothing is requested */
     bool goes_first;   /* it is one of those that get a place at once */
     bool is_settled;   /* the backend has seen that nothing is under way for its instance */
@@ -53,17 +54,18 @@ typedef struct MskEvacuation {
     MskListing listing; /* the backend may make the first one while it isolates the host */
 
     /* The present round. */
-    GPtrArray *instances;   /* (nullable) MskInstance */
-    GArray *moves;          /* MskMove, in the order of their start */
-    const char *reserved;   /* (nullable) the host that takes them all */
-    bool has_no_target;     /* the round only ends moves on a host that lives again */
-    GPtrArray *joined;      /* char *: the aggregates that it has joined for this */
-    char *reserved_reason;  /* (nullable) with which an operator had disabled it */
-    unsigned first_new_row; /* those before it are of earlier rounds */
-    MskSharedPlan *plan;    /* (nullable) */
-    MskLimit places;        /* for moves that are under way */
-    GMutex lock;            /* of the next three, while moves run */
-    GPtrArray *targets;     /* (nullable) MskTarget: the other hosts of the segment */
+    GPtrArray *instances;    /* (nullable) MskInstance */
+    GArray *moves;           /* MskMove, in the order of their start */
+    const char *reserved;    /* (nullable) the host that takes them all */
+    bool has_no_target;      /* the round only ends moves on a host that lives again */
+    bool spares_last_resort; /* a reserved host is tried before a host with a drawback */
+    GPtrArray *joined;       /* char *: the aggregates that it has joined for this */
+    char *reserved_reason;   /* (nullable) with which an operator had disabled it */
+    unsigned first_new_row;  /* those before it are of earlier rounds */
+    MskSharedPlan *plan;     /* (nullable) */
+    MskLimit places;         /* for moves that are under way */
+    GMutex lock;             /* of the next three, while moves run */
+    GPtrArray *targets;      /* (nullable) MskTarget: the other hosts of the segment */
     MskPace pace;
     unsigned n_places;
 

@@ -434,6 +434,7 @@ allot_memory(MskEvacuation *self)
             continue;
         }
         target->is_usable = planned->is_usable;
+        target->drawback = planned->drawback;
         target->free = planned->free;
         for (unsigned k = 0; k < verdicts->len; k++) {
             const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, k);
@@ -475,6 +476,24 @@ must_yield(const MskSharedPlan *plan, const MskVerdict *verdict)
     return false;
 }
 
+static bool
+needs_last_resort(const MskMove *move)
+{
+    return move->verdict.target != NULL && move->verdict.reason != MSK_REASON_NONE &&
+           move->verdict.reason == move->verdict.target->drawback;
+}
+
+bool
+msk_round_has_spared_last_resort(const MskEvacuation *self)
+{
+    for (unsigned i = 0; i < self->moves->len; i++) {
+        if (move_at(self, i)->is_held && needs_last_resort(move_at(self, i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* An instance that the plan does not have is tried. A request that may have been sent is followed
  * to its end, whatever the plan says now. */
 static void
@@ -488,9 +507,11 @@ take_verdict(const MskEvacuation *self, MskMove *move)
     if (planned != NULL && g_str_equal(planned->source->name, self->host)) {
         move->verdict = *planned;
     }
-    if (must_yield(self->plan, &move->verdict)) {
+    if (must_yield(self->plan, &move->verdict) ||
+        (self->spares_last_resort && needs_last_resort(move))) {
         move->verdict.fate = MSK_FATE_STAYS;
     }
+    move->is_steered = msk_shared_plan_names_target(self->plan, &move->verdict);
     MskCause cause = msk_reason_type(move->verdict.reason)->cause;
 
     move->is_held = move->verdict.fate == MSK_FATE_STAYS &&
@@ -599,6 +620,18 @@ note_undecided(const MskEvacuation *self, const MskMoveRow *row)
 }
 
 static void
+tell_last_resort(const MskEvacuation *self, const MskMoveRow *row)
+{
+    const MskTarget *host = g_hash_table_lookup(self->plan->survey->by_name, row->dest_host);
+
+    if (host != NULL && host->is_usable && host->drawback != MSK_REASON_NONE) {
+        msk_recovery_event(self->recovery, MSK_EVENT_LAST_RESORT,
+                           MSK_DETAILS("instance", row->instance_uuid, "target", host->name,
+                                       "reason", msk_reason_type(host->drawback)->text));
+    }
+}
+
+static void
 run_move(MskEvacuation *self, MskMove *move)
 {
     MskMoveRow *row = move->row;
@@ -644,6 +677,9 @@ run_move(MskEvacuation *self, MskMove *move)
     if (row->off_cause == MSK_OFF_UNDECIDED && (has_failed || row->status == MSK_MOVE_SUCCEEDED)) {
         note_undecided(self, row);
     }
+    if (row->status == MSK_MOVE_SUCCEEDED && move->instance != NULL) {
+        tell_last_resort(self, row);
+    }
     if (msk_move_has_ended(row) && msk_evacuation_save(self, row)) {
         tell_end(self, row);
     }
@@ -679,10 +715,27 @@ has_reserved_host_failed(const MskEvacuation *self)
     return false;
 }
 
+static bool
+goes_late(const MskEvacuation *self, const MskMove *move)
+{
+    return msk_shared_plan_goes_late(self->plan, &move->verdict) && !move->is_held &&
+           move->row->status == MSK_MOVE_PENDING;
+}
+
 static void
 run_if_it_fits(void *data, unsigned i)
 {
-    if (!is_overcommitted(move_at(data, i)) && !waits_for_starts(data, move_at(data, i))) {
+    MskMove *move = move_at(data, i);
+
+    if (!is_overcommitted(move) && !waits_for_starts(data, move) && !goes_late(data, move)) {
+        run_move(data, move);
+    }
+}
+
+static void
+run_if_it_goes_late(void *data, unsigned i)
+{
+    if (goes_late(data, move_at(data, i))) {
         run_move(data, move_at(data, i));
     }
 }
@@ -752,8 +805,14 @@ msk_round_run(MskEvacuation *self)
         (msk_evacuation_wait_for_services(self) && consult_planner(self) != MSK_DONE)) {
         return MSK_STOPPED;
     }
-    msk_recovery_each(self->recovery, self->moves->len, set_pace(self), run_if_it_fits, watch_host,
+    unsigned n_threads = set_pace(self);
+
+    msk_recovery_each(self->recovery, self->moves->len, n_threads, run_if_it_fits, watch_host,
                       self);
+    if (self->plan->is_steered) {
+        msk_recovery_each(self->recovery, self->moves->len, n_threads, run_if_it_goes_late,
+                          watch_host, self);
+    }
     /* These compete for what is left, so they go one at a time, by priority. */
     msk_recovery_each(self->recovery, self->moves->len, 1, run_the_rest, watch_host, self);
 

@@ -32,6 +32,9 @@ MskOutcome msk_round_run(MskEvacuation *self);
  */
 bool msk_evacuation_has_open_moves(const MskEvacuation *self);
 
+/** msk_round_has_spared_last_resort: whether an instance was held back for that reason alone. */
+bool msk_round_has_spared_last_resort(const MskEvacuation *self);
+
 /** msk_evacuation_has_arrived_on: whether a move of any attempt has @host as its target. */
 bool msk_evacuation_has_arrived_on(const MskEvacuation *self, const char *host);
 

@@ -14,8 +14,9 @@ are_mates(const MskInstance *instance, const char *uuid)
  * moves wait for each other. */
 static bool
 goes_before(const MskEvacuation *self, const MskMoveRow *other, bool is_older,
-            const MskInstance *instance)
+            const MskVerdict *own)
 {
+    const MskInstance *instance = own->instance;
     const MskVerdict *verdict = g_hash_table_lookup(self->plan->by_uuid, other->instance_uuid);
     bool is_mate = are_mates(instance, other->instance_uuid);
 
@@ -24,6 +25,11 @@ goes_before(const MskEvacuation *self, const MskMoveRow *other, bool is_older,
     }
     if (verdict == NULL || verdict->target == NULL) {
         return false;
+    }
+    bool is_late = msk_shared_plan_goes_late(self->plan, own);
+
+    if (is_late != msk_shared_plan_goes_late(self->plan, verdict)) {
+        return is_late && (is_mate || !self->has_waited_in_vain);
     }
     if (msk_plan_outranks(verdict->instance, instance)) {
         return is_mate || (self->plan->is_tight && !self->has_waited_in_vain);
@@ -53,7 +59,7 @@ must_wait(MskEvacuation *self, const MskMove *move, int64_t max_age_us, unsigned
         if (g_str_equal(other->instance_uuid, move->row->instance_uuid)) {
             is_older = false;
         } else {
-            waits = goes_before(self, other, is_older, move->verdict.instance);
+            waits = goes_before(self, other, is_older, &move->verdict);
         }
     }
     msk_limit_leave(&self->one_lists);
@@ -99,7 +105,8 @@ msk_move_wait_for_turn(MskEvacuation *evacuation, const MskMove *move, bool is_h
     unsigned n_open = 0;
 
     if (move->instance == NULL || move->is_held ||
-        (move->verdict.instance->group == NULL && !evacuation->plan->is_tight)) {
+        (move->verdict.instance->group == NULL && !evacuation->plan->is_tight &&
+         !msk_shared_plan_goes_late(evacuation->plan, &move->verdict))) {
         return MSK_DONE;
     }
     while (!take_turn(evacuation, move, &n_open) && msk_now_us() < until_us) {

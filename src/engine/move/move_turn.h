@@ -9,6 +9,7 @@
  *    are, but not where they are going, and would send two to one host.
  *  * While there is not room for all, an instance waits for those with a higher priority. The
  *    scheduler may choose other hosts than the planner, and leave them no room.
+ *  * An instance that is left to the scheduler waits for those whose targets are named.
  */
 
 #include "engine/move/evacuation.h"

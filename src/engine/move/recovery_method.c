@@ -419,7 +419,11 @@ msk_move_by_method(MskEvacuation *evacuation)
     g_autofree char *uuids = msk_round_list(evacuation, MSK_MOVE_PENDING, MSK_MOVE_ONGOING);
 
     msk_recovery_event(self.recovery, MSK_EVENT_EVACUATING, MSK_DETAILS("instances", uuids));
+    evacuation->spares_last_resort = method->second == MSK_WAY_RESERVED;
     go(&self, method->first);
+    evacuation->spares_last_resort = false;
+    bool has_last_resort = msk_round_has_spared_last_resort(evacuation);
+
     if (has_failed(&self) && method->second != MSK_WAY_NONE) {
         g_autofree char *left = msk_round_list(evacuation, MSK_MOVE_FAILED, MSK_MOVE_FAILED);
 
@@ -432,6 +436,9 @@ msk_move_by_method(MskEvacuation *evacuation)
                                                   ? "with a reserved host"
                                                   : "on any host that has room"));
         go_second_way(&self, method->second);
+    }
+    if (has_failed(&self) && has_last_resort) {
+        go(&self, MSK_WAY_ANY_HOST);
     }
     /* A host that lives again needs no reserved host, but its open moves have to be ended. */
     if (self.n_rounds == 0 && msk_evacuation_check(evacuation) == MSK_HOST_ALIVE) {

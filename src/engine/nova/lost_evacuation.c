@@ -474,14 +474,13 @@ msk_loss_text(MskLoss self)
     return texts[self];
 }
 
-/* Returns: the id of the last evacuation of the server to @host that has failed or was lost, or 0.
- * The target of a lost one may have no domain after all, so it gets its turn again too. */
-static int64_t
-last_failure(const GPtrArray *migrations, const char *uuid, const char *host)
+/* The target of a lost one may have no domain after all, so it gets its turn again too. */
+int64_t
+msk_evacuation_last_failure(const GPtrArray *migrations, const char *uuid, const char *host)
 {
     int64_t last_id = 0;
 
-    for (unsigned i = 0; i < migrations->len; i++) {
+    for (unsigned i = 0; migrations != NULL && i < migrations->len; i++) {
         const MskMigration *one = g_ptr_array_index(migrations, i);
 
         if (one->state != MSK_MIGRATION_DONE && g_str_equal(one->instance_uuid, uuid) &&
@@ -492,60 +491,34 @@ last_failure(const GPtrArray *migrations, const char *uuid, const char *host)
     return last_id;
 }
 
-const MskMigration *
-msk_evacuation_find_repeated_failure(const GPtrArray *migrations, const char *uuid)
+bool
+msk_evacuation_has_failed_on_a_host(const GPtrArray *migrations, const char *uuid)
 {
-    const MskMigration *last = NULL;
-
     for (unsigned i = 0; i < migrations->len; i++) {
         const MskMigration *one = g_ptr_array_index(migrations, i);
 
         if (!g_str_equal(one->instance_uuid, uuid)) {
             continue;
         }
-        if (one->state != MSK_MIGRATION_FAILED || one->dest_host == NULL) {
-            return NULL;
+        if (one->state == MSK_MIGRATION_DONE) {
+            return false;
         }
-        if (last != NULL) {
-            return g_str_equal(one->dest_host, last->dest_host) ? last : NULL;
-        }
-        last = one;
-    }
-    return NULL;
-}
-
-/* @group: (nullable) */
-static bool
-is_taken_by_group(const MskGroup *group, const MskTarget *host)
-{
-    return group != NULL && group->policy == MSK_GROUP_ANTI_AFFINITY && group->max_per_host == 1 &&
-           g_ptr_array_find(group->hosts, host, NULL);
-}
-
-const char *
-msk_evacuation_other_target(const MskSurvey *survey, const GPtrArray *migrations,
-                            const MskMigration *lost, const MskGroup *group)
-{
-    const MskTarget *first = g_hash_table_lookup(survey->by_name, lost->dest_host);
-    const MskTarget *best = NULL;
-    int64_t best_id = INT64_MAX;
-
-    for (unsigned i = 0; first != NULL && i < survey->cloud.hosts->len; i++) {
-        const MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
-
-        /* Nova would take a host on maintenance, but the permit would not. */
-        if (!host->is_usable || (host->uuid != NULL && !host->is_in_service) ||
-            is_taken_by_group(group, host) || g_strcmp0(host->zone, first->zone) != 0) {
-            continue;
-        }
-        int64_t id = last_failure(migrations, lost->instance_uuid, host->name);
-
-        if (id < best_id ||
-            (id == best_id && best != NULL &&
-             host->free.of[MSK_AMOUNT_MEMORY_MIB] > best->free.of[MSK_AMOUNT_MEMORY_MIB])) {
-            best = host;
-            best_id = id;
+        if (one->state == MSK_MIGRATION_FAILED && one->is_claimed) {
+            return true;
         }
     }
-    return best != NULL ? best->name : NULL;
+    return false;
+}
+
+bool
+msk_evacuation_was_refused(const GPtrArray *migrations, const char *uuid)
+{
+    for (unsigned i = 0; i < migrations->len; i++) {
+        const MskMigration *one = g_ptr_array_index(migrations, i);
+
+        if (g_str_equal(one->instance_uuid, uuid)) {
+            return one->state == MSK_MIGRATION_FAILED && !one->is_claimed;
+        }
+    }
+    return false;
 }

@@ -69,20 +69,17 @@ char *msk_evacuation_find_dead_end(MskRecovery *recovery);
 /** msk_loss_text: Returns: (static) the cause, and what Nova leaves to clean up, for operators. */
 const char *msk_loss_text(MskLoss self);
 
-/** msk_evacuation_find_repeated_failure: Pure. @migrations: the newest first.
- *  Returns: (nullable) the server's last evacuation, if the last two have failed on the same host.
+/* The rest is pure. @migrations: (element-type MskMigration) of the failed host, the newest first.
  */
-const MskMigration *msk_evacuation_find_repeated_failure(const GPtrArray *migrations,
-                                                         const char *uuid);
 
-/**
- * msk_evacuation_other_target: the scheduler would choose the same host again, and a request cannot
- * exclude one. Pure.
- * @migrations: (element-type MskMigration) of the failed host. @group: (nullable) of the server.
- *
- * Returns: (nullable) the name of a usable host in the zone of @lost's target, to which the server
- *   has no open evacuation: the one with the most free memory that was not tried yet, or else the
- *   one that was tried longest ago.
- */
-const char *msk_evacuation_other_target(const MskSurvey *survey, const GPtrArray *migrations,
-                                        const MskMigration *lost, const MskGroup *group);
+/** msk_evacuation_last_failure: @migrations: (nullable)
+ *  Returns: the id of the server's last evacuation to @host that has failed or was lost, or 0. */
+int64_t msk_evacuation_last_failure(const GPtrArray *migrations, const char *uuid,
+                                    const char *host);
+
+/** msk_evacuation_has_failed_on_a_host: whether a target has begun to rebuild the server and has
+ *  failed, since the server's last evacuation that has succeeded. */
+bool msk_evacuation_has_failed_on_a_host(const GPtrArray *migrations, const char *uuid);
+
+/** msk_evacuation_was_refused: whether its last evacuation has failed before any host took it. */
+bool msk_evacuation_was_refused(const GPtrArray *migrations, const char *uuid);

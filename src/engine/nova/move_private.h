@@ -7,6 +7,7 @@
  *   nova_move.c      the loop: read the server, ask evacuation_step.h, take the step
  *   move_reading.c   what Nova says about the server and its migrations
  *   move_wish.c      whether the server is to run on its new host
+ *   move_target.c    which host a request names
  *   move_request.c   one request to Nova, and what follows from its answer
  */
 
@@ -22,10 +23,18 @@ typedef enum {
     MSK_MIGRATIONS_OUTDATED,
 } MskMigrationsAge;
 
+typedef enum {
+    MSK_TARGET_OPEN,      /* it is chosen before the next request */
+    MSK_TARGET_SCHEDULED, /* the request names none */
+    MSK_TARGET_NAMED,     /* if that host refuses, the next one is tried */
+    MSK_TARGET_FIXED,     /* a reserved host, or that of a stalled evacuation */
+} MskTargetChoice;
+
 /* The steps return MSK_DONE to go on, whether or not the move has ended. */
 typedef struct {
     MskEvacuation *evacuation;
     MskRecovery *recovery;
+    const MskMove *move;
     MskMoveRow *row;
     MskEvacuationFacts facts;
     MskOutcome outcome; /* once the move has ended */
@@ -36,8 +45,13 @@ typedef struct {
     bool is_source_cleaned; /* nova-compute has started there, and removed the domain */
     bool is_timed;          /* its speed is still to be noted */
     unsigned n_uncertain;   /* refusals of its evacuation */
-    char *target;           /* (nullable) of the next request; NULL leaves it to the scheduler */
     int64_t lost_id;        /* of the last migration that was given up */
+
+    MskTargetChoice choice;
+    char *target;           /* (nullable) of the next request */
+    GPtrArray *passed_over; /* char *: hosts that have refused it in this move, or have closed */
+    GPtrArray *history;     /* (nullable) MskMigration: those that were read last */
+    bool avoids_a_host;     /* that may have kept its domain, and that the scheduler could choose */
 
     /* Times are on msk_now_us(). */
     MskNovaRecord record;
@@ -54,6 +68,12 @@ MskOutcome msk_nova_move_read_server(MskNovaMove *self);
 MskOutcome msk_nova_move_read_migrations(MskNovaMove *self);
 /** msk_nova_move_find_wish: sets it in the row, unless Nova or the database do not answer. */
 void msk_nova_move_find_wish(MskNovaMove *self);
+/** msk_nova_move_choose_target: for a choice that is open. Blocks. */
+void msk_nova_move_choose_target(MskNovaMove *self);
+/** msk_nova_move_set_target: @name: (nullable) */
+void msk_nova_move_set_target(MskNovaMove *self, MskTargetChoice choice, const char *name);
+/** msk_nova_move_pass_over_target: opens the choice again, without the host that was named. */
+void msk_nova_move_pass_over_target(MskNovaMove *self);
 MskOutcome msk_nova_move_request(MskNovaMove *self, MskEvacuationStep step);
 
 static inline MskOutcome

@@ -86,30 +86,24 @@ begin_again(MskNovaMove *self, const MskOpenVerdict *verdict)
 
 /* The open evacuations are judged anew each time, as a target that was off can have booted. */
 static void
-judge_open(MskNovaMove *self, const GPtrArray *migrations)
+judge_open(MskNovaMove *self, GPtrArray *migrations)
 {
     g_auto(MskOpenVerdict) verdict =
         msk_evacuation_judge(self->recovery, migrations, self->row->instance_uuid,
                              msk_nova_move_is_slow(self) ? INT64_MAX : self->record.last_ended_id);
-    const char *target = self->evacuation->reserved;
-    const MskMigration *avoided =
-        verdict.left_domain != NULL
-            ? verdict.left_domain
-            : msk_evacuation_find_repeated_failure(migrations, self->row->instance_uuid);
+    bool is_new_loss = verdict.newest != NULL && verdict.newest->id > self->lost_id;
 
+    g_clear_pointer(&self->history, g_ptr_array_unref);
+    self->history = g_ptr_array_ref(migrations);
+    self->avoids_a_host = verdict.left_domain != NULL ||
+                          msk_evacuation_has_failed_on_a_host(migrations, self->row->instance_uuid);
     if (verdict.open == MSK_OPEN_STALLED) {
-        target = verdict.target;
-    } else if (avoided != NULL && target == NULL) {
-        const MskSharedPlan *plan = self->evacuation->plan;
-        const MskVerdict *planned = g_hash_table_lookup(plan->by_uuid, self->row->instance_uuid);
-
-        target = msk_evacuation_other_target(plan->survey, migrations, avoided,
-                                             planned != NULL ? planned->instance->group : NULL);
+        msk_nova_move_set_target(self, MSK_TARGET_FIXED, verdict.target);
+    } else if (is_new_loss || self->choice == MSK_TARGET_FIXED) {
+        msk_nova_move_set_target(self, MSK_TARGET_OPEN, NULL);
     }
-    g_free(self->target);
-    self->target = g_strdup(target);
     self->facts.open = verdict.open;
-    if (verdict.newest != NULL && verdict.newest->id > self->lost_id) {
+    if (is_new_loss) {
         begin_again(self, &verdict);
     }
 }

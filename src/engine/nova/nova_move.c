@@ -276,6 +276,59 @@ ask_source(MskNovaMove *self)
     return msk_nova_move_pause(self, MSK_NOVA_HEARTBEAT_US);
 }
 
+/* Only the migration shows whether the scheduler has refused the host that was named. After a
+ * failure on the host itself the next one would often fail too, so that waits for another attempt.
+ */
+static MskOutcome
+fail_or_go_on(MskNovaMove *self, const char *reason)
+{
+    const MskServer *server = self->record.server;
+
+    if (self->choice != MSK_TARGET_NAMED || self->facts.phase != MSK_EVACUATION_ACCEPTED ||
+        server->vm_state != MSK_VM_ERROR || server->task_state != NULL ||
+        !g_str_equal(server->host, self->evacuation->host)) {
+        return msk_nova_move_end(self, MSK_MOVE_FAILED, reason);
+    }
+    if (!self->facts.migrations_known && !self->facts.is_late) {
+        return msk_nova_move_read_migrations(self);
+    }
+    if (!self->facts.migrations_known ||
+        !msk_evacuation_was_refused(self->history, self->row->instance_uuid)) {
+        return msk_nova_move_end(self, MSK_MOVE_FAILED, reason);
+    }
+    msk_recovery_event(self->recovery, MSK_EVENT_TARGET_REFUSED,
+                       MSK_DETAILS("instance", self->row->instance_uuid, "target", self->target,
+                                   "reason", server->fault != NULL ? server->fault : reason));
+    msk_nova_move_pass_over_target(self);
+    self->facts.phase = MSK_EVACUATION_NOT_REQUESTED;
+    self->is_timed = false;
+    msk_nova_move_start_clock(self);
+    return MSK_DONE;
+}
+
+/* Nova would accept a request for a host that has closed, and leave the server in error.
+ * Returns: (static) (nullable) why the only host that it may go to takes no instances. */
+static const char *
+settle_on_target(MskNovaMove *self)
+{
+    for (;;) {
+        if (self->choice == MSK_TARGET_OPEN) {
+            msk_nova_move_choose_target(self);
+        }
+        bool is_first_request =
+            self->facts.phase == MSK_EVACUATION_NOT_REQUESTED && self->facts.open == MSK_OPEN_NONE;
+        const char *closed = self->choice == MSK_TARGET_NAMED ||
+                                     (self->choice == MSK_TARGET_FIXED && is_first_request)
+                                 ? msk_evacuation_find_closed(self->evacuation, self->target)
+                                 : NULL;
+
+        if (closed == NULL || self->choice == MSK_TARGET_FIXED) {
+            return closed;
+        }
+        msk_nova_move_pass_over_target(self);
+    }
+}
+
 static MskOutcome
 do_step(MskNovaMove *self)
 {
@@ -297,12 +350,7 @@ do_step(MskNovaMove *self)
         self->changed_us = self->locked_us; /* its owner had time to stop it before the lock */
         return MSK_DONE;
     }
-    /* Nova would accept the request, and leave the server in error. */
-    const char *closed = moves_it && self->target != NULL &&
-                                 self->facts.phase == MSK_EVACUATION_NOT_REQUESTED &&
-                                 self->facts.open == MSK_OPEN_NONE
-                             ? msk_evacuation_find_closed(self->evacuation, self->target)
-                             : NULL;
+    const char *closed = moves_it ? settle_on_target(self) : NULL;
 
     if (closed != NULL) {
         return msk_nova_move_end(self, MSK_MOVE_FAILED, closed);
@@ -337,7 +385,7 @@ do_step(MskNovaMove *self)
         self->row->locked = self->row->locked && self->record.server->vm_state != MSK_VM_DELETED;
         return msk_nova_move_end(self, MSK_MOVE_IGNORED, reason);
     case MSK_STEP_FAIL:
-        return msk_nova_move_end(self, MSK_MOVE_FAILED, reason);
+        return fail_or_go_on(self, reason);
     case MSK_STEP_FAIL_MIGRATING:
         return fail_migrating(self);
     case MSK_STEP_EVACUATE:
@@ -445,17 +493,19 @@ msk_nova_unlock(MskRecovery *recovery, MskMoveRow *row)
 MskOutcome
 msk_nova_move(MskEvacuation *evacuation, MskMove *move)
 {
+    g_autoptr(GPtrArray) passed_over = g_ptr_array_new_with_free_func(g_free);
     MskNovaMove self = {
         .evacuation = evacuation,
         .recovery = evacuation->recovery,
+        .move = move,
         .row = move->row,
+        .passed_over = passed_over,
         .is_given_up = move->is_given_up,
         .facts = {.source_host = evacuation->host, .has_no_target = evacuation->has_no_target}};
 
     if (move->is_held) {
         return msk_move_hold_back(move);
     }
-    self.target = g_strdup(evacuation->reserved);
     if (move->instance != NULL) {
         self.may_be_arriving = g_get_real_time() - move->instance->changed_us < MSK_STUCK_TASK_US;
         self.record = *(const MskNovaRecord *) move->instance->record;
@@ -474,6 +524,7 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
     move->is_settled = !move->is_on_its_way;
     msk_server_free(self.record.server);
     g_free(self.target);
+    g_clear_pointer(&self.history, g_ptr_array_unref);
     for (unsigned i = 0; i < UNLOCK_TRIES && !msk_nova_unlock(self.recovery, self.row); i++) {
     }
     return outcome;

@@ -3,6 +3,7 @@
 
 #include "engine/core/should_run.h"
 #include "engine/plan/forecast.h"
+#include "engine/plan/steering.h"
 #include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
 #include "store/records/host_states.h"
@@ -194,6 +195,7 @@ use_only(MskSurvey *survey, const char *reserved)
         MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
 
         host->is_usable = host->is_reachable && g_str_equal(host->name, reserved);
+        host->drawback = MSK_REASON_NONE;
     }
 }
 
@@ -228,6 +230,8 @@ make_plan(MskRecovery *recovery, MskSurvey *survey, const char *reserved)
         g_hash_table_insert(self->by_uuid, g_strdup(verdict->instance->uuid), verdict);
         self->is_tight = self->is_tight || verdict->reason == MSK_REASON_NO_ROOM;
     }
+    self->is_steered = reserved == NULL && survey->cloud.has_scheduler &&
+                       msk_plan_needs_steering(&survey->cloud, self->verdicts);
     return self;
 }
 
@@ -279,6 +283,25 @@ msk_shared_plan_get(MskRecovery *recovery, MskSurvey *hosts, GPtrArray *instance
 
     msk_limit_leave(&cache->one_plans);
     return plan;
+}
+
+/* The permit allows no request for a host on maintenance. A refusal leaves an instance in error,
+ * from which Nova boots it, so none that is to stay off is named where a refusal is likely. */
+bool
+msk_shared_plan_names_target(const MskSharedPlan *self, const MskVerdict *verdict)
+{
+    const MskInstance *instance = verdict->instance;
+
+    return self->is_steered && verdict->target != NULL &&
+           verdict->target->drawback == MSK_REASON_NONE &&
+           (instance->should_run || instance->awaits_start || instance->doubt == MSK_REASON_NONE);
+}
+
+bool
+msk_shared_plan_goes_late(const MskSharedPlan *self, const MskVerdict *verdict)
+{
+    return self->is_steered && verdict->target != NULL &&
+           !msk_shared_plan_names_target(self, verdict);
 }
 
 /* Most instances stay in their zone, so the hosts of other zones count only if it has none. */

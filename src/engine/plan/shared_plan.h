@@ -21,6 +21,7 @@ typedef struct MskSharedPlan {
     GArray *verdicts;    /* MskVerdict; none if the backend did not answer */
     GHashTable *by_uuid; /* of an instance, to its MskVerdict */
     bool is_tight;       /* there is not room for all */
+    bool is_steered;     /* see msk_plan_needs_steering() */
 } MskSharedPlan;
 
 void msk_shared_plan_unref(MskSharedPlan *self);
@@ -46,6 +47,13 @@ MskSharedPlan *msk_shared_plan_get(MskRecovery *recovery, MskSurvey *hosts, GPtr
 /** msk_plan_cache_note_move: a move that was tried has ended. An instance whose moves keep failing
  *  gets no room reserved in later plans. */
 void msk_plan_cache_note_move(MskPlanCache *self, const char *uuid, bool has_failed);
+
+/** msk_shared_plan_names_target: whether the request for an instance names its planned host. */
+bool msk_shared_plan_names_target(const MskSharedPlan *self, const MskVerdict *verdict);
+
+/** msk_shared_plan_goes_late: whether it is left to the scheduler although others are not. It then
+ *  waits until those have their room. */
+bool msk_shared_plan_goes_late(const MskSharedPlan *self, const MskVerdict *verdict);
 
 /** msk_shared_plan_count_targets: how many hosts can take the instances of @source. */
 unsigned msk_shared_plan_count_targets(const MskSharedPlan *self, const char *source);

@@ -244,6 +244,14 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                                  "Instance '{instance}' waits, because Nova could still send it to "
                                  "host '{target}', which was reported as failed or has no storage",
                                  NO_TASK, 0},
+    [MSK_EVENT_TARGET_REFUSED] = {"target_refused",
+                                  "Nova has refused host '{target}' for instance '{instance}', so "
+                                  "another host is tried: {reason}",
+                                  NO_TASK, 0},
+    [MSK_EVENT_LAST_RESORT] = {"last_resort",
+                               "Instance '{instance}' was evacuated to host '{target}', because "
+                               "{reason}. Move it elsewhere as soon as there is room",
+                               NO_TASK, 0},
     [MSK_EVENT_EVACUATION_LOST] = {"evacuation_lost",
                                    "Requesting the evacuation of instance '{instance}' again. The "
                                    "one to host '{target}' cannot end, because {reason}",

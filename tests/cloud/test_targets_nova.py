@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Evacuations whose targets the engine names, on a real Nova, whose scheduler has the last word."""
+import contextlib
+from collections.abc import Iterator
+
+from kit.host import wait_until
+from kit.openstack.nova_guests import forget, leave_room
+from kit.openstack.openstack_stubs import IMAGE_ID
+from kit.product.forecast import fates, what_if
+from kit.product.recovery_site import HOST_GONE, cloud_site
+
+SMALL, LARGE = 64, 512  # MiB
+ONE_ATTEMPT = {"process_unfinished_notifications_interval": 3600}
+
+
+@contextlib.contextmanager
+def doomed_host(nova, name, **free_mib) -> Iterator[list[str]]:
+    """A new host, while only those of `free_mib` are enabled, with that much memory. Yields a list
+    for its instances, which are removed afterwards."""
+    others = [host for host, one in nova.services().items()
+              if one["status"] == "enabled" and host not in free_mib]
+    made = [leave_room(nova, host, mib) for host, mib in free_mib.items()]
+    try:
+        nova.add_host(name)
+        for host in others:
+            nova.enable(host, False)
+        for mib in SMALL, LARGE:
+            nova.call("POST", "/flavors", {"flavor": {
+                "id": f"targets-{mib}", "name": f"targets-{mib}", "ram": mib, "vcpus": 1,
+                "disk": 1}})
+        yield made
+    finally:
+        for host in others:
+            nova.enable(host)
+        forget(nova, *made)
+        for mib in SMALL, LARGE:
+            nova.call("DELETE", f"/flavors/targets-{mib}", ok=(404,))
+
+
+def boot(nova, name, host, mib):
+    server = nova.call("POST", "/servers", {"server": {
+        "name": name, "flavorRef": f"targets-{mib}", "imageRef": IMAGE_ID, "networks": "none",
+        "availability_zone": f"nova:{host}"}})["server"]["id"]
+    wait_until(lambda: nova.server(server)["status"] == "ACTIVE", 600, f"{name} to be ACTIVE", 1)
+    return server
+
+
+def fail(site, host):
+    site.nova.kill_host(host)
+    site.engine()
+    site.finish(site.post("COMPUTE_HOST", host, {**HOST_GONE, "fenced": True}))
+
+
+def place_of(nova, server):
+    seen = nova.server(server)
+    return seen["status"], seen["OS-EXT-SRV-ATTR:host"]
+
+
+def test_the_large_instance_gets_its_only_host(cloud):
+    """The scheduler would send the first small one to cmp1, which has the most free memory."""
+    nova, doomed = cloud.nova, "targets-large"
+    with doomed_host(nova, doomed, cmp1=LARGE + SMALL // 2, cmp2=LARGE - SMALL) as made, \
+            cloud_site(cloud, **ONE_ATTEMPT) as site:
+        servers = {name: boot(nova, name, doomed, mib)
+                   for name, mib in (("db", LARGE), ("web1", SMALL), ("web2", SMALL))}
+        made += servers.values()
+        site.segment_of("auto", doomed, "cmp1", "cmp2")
+        verdicts = what_if(site.services, doomed)[1]
+        assert set(fates(verdicts).values()) == {("recovered", None)}
+        fail(site, doomed)
+        for name, server in servers.items():
+            assert place_of(nova, server) == ("ACTIVE", verdicts[name]["target"]), name
+            assert nova.evacuations(server, doomed) == ["done"], name
+
+
+def test_a_host_on_maintenance_is_avoided_after_a_refusal_too(cloud):
+    """The planner does not see the step size, for which Placement refuses cmp2."""
+    nova, doomed = cloud.nova, "targets-maintenance"
+    step = ("UPDATE inventories i JOIN resource_providers p ON p.id = i.resource_provider_id"
+            " SET i.step_size = {} WHERE p.name = 'cmp2'")
+    with doomed_host(nova, doomed, cmp1=8 * LARGE, cmp2=4 * LARGE, cmp3=2 * LARGE) as made, \
+            cloud_site(cloud, **ONE_ATTEMPT) as site:
+        made.append(server := boot(nova, "web", doomed, SMALL))
+        site.segment_of("auto", doomed, "cmp1", "cmp2", "cmp3")
+        site.services.manage("host", "maintenance", "cmp1", "on")
+        nova.database.sql(step.format(7), "placement")
+        try:
+            assert what_if(site.services, doomed)[1]["web"]["target"] == "cmp2"
+            fail(site, doomed)
+        finally:
+            nova.database.sql(step.format(1), "placement")
+        assert place_of(nova, server) == ("ACTIVE", "cmp3")
+        assert nova.evacuations(server, doomed) == ["error", "done"]
