@@ -26,9 +26,18 @@ check_probes(const MskStorageReport *report, const MskHost *host, GPtrArray *fin
         const MskStorage *one = &g_array_index(report->storages, MskStorage, i);
         const MskAbout *about = MSK_AS(MSK_FOUND_STORAGE_PROBE, .host = host, .object = one->name);
 
-        if (one->health == MSK_STORAGE_UNKNOWN) {
+        if (one->is_unprobed) {
             msk_found(findings, about,
-                      "check [storage] in the configuration of the instance monitor",
+                      g_str_has_prefix(one->name, "block:")
+                          ? "let the instance monitor read block devices; the role has "
+                            "masakari_storage_read_devices"
+                          : "watch that storage by other means",
+                      "no probe would detect an outage of this storage: %s on " MSK_HOST " (%s)",
+                      one->name, one->cause != NULL ? one->cause : "it has no probe");
+        } else if (one->health == MSK_STORAGE_UNKNOWN) {
+            msk_found(findings, about,
+                      "check that the host has that storage, and [storage] in the configuration "
+                      "of its instance monitor",
                       "this probe cannot detect an outage: %s on " MSK_HOST " (%s)", one->name,
                       one->cause != NULL ? one->cause : "no result yet");
         } else if (one->warning != NULL) {

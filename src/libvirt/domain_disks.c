@@ -14,7 +14,10 @@ free_disk(void *data)
     MskDomainDisk *self = data;
 
     g_free(self->path);
+    g_free(self->protocol);
+    g_free(self->server);
     g_free(self->monitors);
+    g_free(self->space);
     g_free(self->conf);
     g_free(self->user);
     g_free(self->secret);
@@ -61,9 +64,18 @@ parse_disk(const MskDomainXml *disk)
                                                                      : MSK_DISK_OTHER;
     self->path = msk_domain_xml_text(
         disk, self->kind == MSK_DISK_RBD ? "source/@name" : "source/@file | source/@dev");
+    self->space = msk_domain_xml_text(disk, "source/@namespace");
     if (self->kind == MSK_DISK_RBD) {
+        g_auto(GStrv) parts = g_strsplit(self->path, "/", 3); /* POOL/[NAMESPACE/]IMAGE */
+
+        if (g_strv_length(parts) == 3) {
+            g_free(self->space);
+            self->space = g_strdup(parts[1]);
+        }
         self->path[strcspn(self->path, "/")] = '\0';
     }
+    self->protocol = msk_domain_xml_text(disk, "source/@protocol | @type[.='volume']");
+    self->server = msk_domain_xml_text(disk, "source/host/@socket | source/@pool");
     self->is_remote =
         g_uuid_string_is_valid(serial) || msk_domain_xml_has(disk, "source[@protocol]");
     self->monitors = list_monitors(disk);

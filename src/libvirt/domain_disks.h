@@ -20,8 +20,12 @@ typedef struct {
     char *path;     /* of a file or a device; the pool of an RBD image */
     bool is_remote; /* a network disk, or a volume that Nova connects to the host */
 
+    char *protocol; /* of a network disk; "volume" for one of a storage pool of libvirt */
+    char *server;   /* the socket of the first, or that pool */
+
     /* How QEMU reaches Ceph. */
-    char *monitors;
+    char *monitors; /* also the hosts of another network disk */
+    char *space;    /* the RBD namespace */
     char *conf;
     char *user;
     char *secret; /* the UUID or the usage of libvirt's secret */

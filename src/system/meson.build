@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 system_dependencies = [config_dep, dependency('libsystemd', version: '>=252')]
 system = static_library('system',
-  'child_process.c', 'journal.c', 'machine.c', 'mounts.c', 'rados.c',
+  'block_device.c', 'child_process.c', 'journal.c', 'machine.c', 'mounts.c', 'rados.c',
   'pidfd.c', 'qemu_process.c', 'service_manager.c',
   'systemd_unit.c',
   include_directories: inc, dependencies: system_dependencies)
 system_dep = declare_dependency(link_with: system, dependencies: system_dependencies)
 
-foreach name : ['child_process', 'pidfd', 'qemu_process', 'systemd_unit']
+foreach name : ['block_device', 'child_process', 'mounts', 'pidfd', 'qemu_process', 'systemd_unit']
   test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: system_dep),
     protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'system'])
 endforeach

@@ -8,8 +8,9 @@
 
 #include "base/error.h"
 
-#define LIBRARY    "librados.so.2"
-#define FSID_BYTES 37
+#define LIBRARY      "librados.so.2"
+#define FSID_BYTES   37
+#define MAX_PAUSE_US 100000ul
 
 typedef struct {
     int (*create)(void **cluster, const char *user);
@@ -26,7 +27,12 @@ typedef struct {
     int (*ioctx_create)(void *cluster, const char *pool, void **io);
     void (*ioctx_destroy)(void *io);
     void (*set_pool_full_try)(void *io);
-    int (*stat)(void *io, const char *object, uint64_t *size, time_t *time);
+    void (*ioctx_set_namespace)(void *io, const char *name);
+    int (*aio_create_completion2)(void *data, void (*done)(void *, void *), void **completion);
+    int (*aio_stat)(void *io, const char *object, void *completion, uint64_t *size, time_t *time);
+    int (*aio_is_complete)(void *completion);
+    int (*aio_get_return_value)(void *completion);
+    void (*aio_release)(void *completion);
     int (*write_full)(void *io, const char *object, const char *bytes, size_t length);
     int (*remove)(void *io, const char *object);
 } Library;
@@ -48,11 +54,26 @@ load(Library *ret, GError **error)
     const struct {
         const char *name;
         void *place;
-    } symbols[] = {SYMBOL(create),       SYMBOL(conf_read_file), SYMBOL(conf_set),
-                   SYMBOL(connect),      SYMBOL(shutdown),       SYMBOL(cluster_fsid),
-                   SYMBOL(getaddrs),     SYMBOL(mon_command),    SYMBOL(buffer_free),
-                   SYMBOL(ioctx_create), SYMBOL(ioctx_destroy),  SYMBOL(set_pool_full_try),
-                   SYMBOL(stat),         SYMBOL(write_full),     SYMBOL(remove)};
+    } symbols[] = {SYMBOL(create),
+                   SYMBOL(conf_read_file),
+                   SYMBOL(conf_set),
+                   SYMBOL(connect),
+                   SYMBOL(shutdown),
+                   SYMBOL(cluster_fsid),
+                   SYMBOL(getaddrs),
+                   SYMBOL(mon_command),
+                   SYMBOL(buffer_free),
+                   SYMBOL(ioctx_create),
+                   SYMBOL(ioctx_destroy),
+                   SYMBOL(set_pool_full_try),
+                   SYMBOL(ioctx_set_namespace),
+                   SYMBOL(aio_create_completion2),
+                   SYMBOL(aio_stat),
+                   SYMBOL(aio_is_complete),
+                   SYMBOL(aio_get_return_value),
+                   SYMBOL(aio_release),
+                   SYMBOL(write_full),
+                   SYMBOL(remove)};
     void *handle = dlopen(LIBRARY, RTLD_NOW | RTLD_NODELETE);
     bool is_loaded = handle != NULL;
 
@@ -83,6 +104,7 @@ configure(const MskRados *self, const MskRadosAccess *access, GError **error)
                                       {"client_mount_timeout", "5"},
                                       {"rados_mon_op_timeout", "8"},
                                       {"rados_osd_op_timeout", "8"},
+                                      {"mon_client_hunt_parallel", "10"},
                                       {"ms_async_op_threads", "1"},
                                       {"objecter_tick_interval", "60"},
                                       {"mon_client_log_interval", "10"},
@@ -205,25 +227,58 @@ msk_rados_command(MskRados *self, json_t *command, char **ret_output)
 }
 
 int
-msk_rados_open_pool(MskRados *self, const char *pool)
+msk_rados_open_pool(MskRados *self, const char *pool, const char *space)
 {
     int code =
         self->pool == NULL ? -self->library.ioctx_create(self->cluster, pool, &self->pool) : 0;
 
     if (code == 0) {
         self->library.set_pool_full_try(self->pool);
+        self->library.ioctx_set_namespace(self->pool, space != NULL ? space : "");
     }
     return code;
 }
 
-int
-msk_rados_stat(MskRados *self, const char *object)
+/* Returns: ETIMEDOUT while no query has an answer. */
+static int
+first_answer(const MskRados *self, const GPtrArray *queries)
 {
-    uint64_t size = 0;
-    time_t changed = 0;
-    int code = -self->library.stat(self->pool, object, &size, &changed);
+    for (unsigned i = 0; i < queries->len; i++) {
+        int code = self->library.aio_is_complete(queries->pdata[i]) != 0
+                       ? -self->library.aio_get_return_value(queries->pdata[i])
+                       : ETIMEDOUT;
 
-    return code == ENOENT ? 0 : code;
+        if (code != ETIMEDOUT) {
+            return code == ENOENT ? 0 : code;
+        }
+    }
+    return ETIMEDOUT;
+}
+
+/* A query that is released ends by its own time limit, and has no place to write to. */
+int
+msk_rados_stat_any(MskRados *self, const char *const *objects, unsigned limit_ms)
+{
+    g_autoptr(GPtrArray) queries = g_ptr_array_new_with_free_func(self->library.aio_release);
+    int64_t end_mono_us = g_get_monotonic_time() + limit_ms * G_TIME_SPAN_MILLISECOND;
+    int code = 0;
+
+    for (size_t i = 0; code == 0 && objects[i] != NULL; i++) {
+        void *query = NULL;
+
+        code = -self->library.aio_create_completion2(NULL, NULL, &query);
+        if (code == 0) {
+            g_ptr_array_add(queries, query);
+            code = -self->library.aio_stat(self->pool, objects[i], query, NULL, NULL);
+        }
+    }
+    code = code != 0 ? code : ETIMEDOUT;
+    for (unsigned long pause_us = 2000; code == ETIMEDOUT && g_get_monotonic_time() < end_mono_us;
+         pause_us = MIN(2 * pause_us, MAX_PAUSE_US)) {
+        g_usleep(pause_us);
+        code = first_answer(self, queries);
+    }
+    return code;
 }
 
 /* A full pool refuses only what makes it grow, so the object is new each time. */

@@ -17,6 +17,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#define MSK_RADOS_LIMIT_MS 8000 /* of a call */
+
 typedef struct MskRados MskRados;
 
 /* All are (nullable); the default is what Ceph's own tools take. */
@@ -49,10 +51,11 @@ char *msk_rados_address(MskRados *self);
  *  @ret_output: (out) (transfer full) (nullable) the result, or else Ceph's message. */
 int msk_rados_command(MskRados *self, json_t *command, char **ret_output);
 
-/** msk_rados_open_pool: for the next two functions. */
-int msk_rados_open_pool(MskRados *self, const char *pool);
-/** msk_rados_stat: an object that does not exist is an answer too. */
-int msk_rados_stat(MskRados *self, const char *object);
+/** msk_rados_open_pool: for the next two functions. @space: (nullable) a namespace of the pool. */
+int msk_rados_open_pool(MskRados *self, const char *pool, const char *space);
+/** msk_rados_stat_any: queries all @objects at once, and returns with the first answer, or after
+ *  @limit_ms. An object that does not exist is an answer too. */
+int msk_rados_stat_any(MskRados *self, const char *const *objects, unsigned limit_ms);
 /** msk_rados_write_and_remove: fails at once in a full pool. */
 int msk_rados_write_and_remove(MskRados *self, const char *object);
 

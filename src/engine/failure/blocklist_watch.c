@@ -71,7 +71,7 @@ find_stale(const MskRecoveryContext *context, const MskHostRecord *record)
     for (unsigned i = 0; i < report->users->len; i++) {
         const MskStorageUser *user = &g_array_index(report->users, MskStorageUser, i);
 
-        if (user->runs &&
+        if (user->runs && msk_storage_user_is_probed(report, user) &&
             !g_ptr_array_find_with_equal_func(residents, user->uuid, g_str_equal, NULL)) {
             return g_strdup_printf("the old QEMU process of instance %s still runs there. %s",
                                    user->uuid,

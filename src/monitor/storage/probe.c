@@ -83,8 +83,13 @@ take_result(MskProbe *self, MskStorage *found)
         found->cause = g_strconcat(
             cause, "; it has never worked for this monitor, so check its settings", NULL);
     }
+    /* A device that has failed no longer says what it was. */
+    if (found->identity == NULL && msk_storage_is_broken(found->health)) {
+        found->identity = g_strdup(last->identity);
+    }
     bool is_changed = !self->has_result || found->health != last->health ||
                       g_strcmp0(found->warning, last->warning) != 0 ||
+                      g_strcmp0(found->identity, last->identity) != 0 ||
                       g_strcmp0(found->source, last->source) != 0 ||
                       g_strcmp0(found->address, last->address) != 0;
 
@@ -106,6 +111,7 @@ conclude(MskProbe *self, MskStorageHealth health, const char *cause)
 {
     MskStorage found = {.health = health,
                         .cause = g_strdup(cause),
+                        .identity = g_strdup(self->result.identity),
                         .source = g_strdup(self->result.source),
                         .address = g_strdup(self->result.address),
                         .warning = g_strdup(self->result.warning)};
@@ -262,8 +268,8 @@ msk_probe_new(const char *name, json_t *input, void (*changed)(void *data), void
     self->data = data;
     self->line = g_string_new(NULL);
     self->since_mono_us = g_get_monotonic_time();
-    self->result = (MskStorage){.health = MSK_STORAGE_UNKNOWN,
-                                .cause = g_strdup("its first probe has not ended")};
+    self->result =
+        (MskStorage){.health = MSK_STORAGE_UNKNOWN, .cause = g_strdup(MSK_STORAGE_FIRST_PROBE)};
     self->timer = g_idle_add(on_start, self);
     return self;
 }
@@ -325,6 +331,8 @@ msk_probe_result(const MskProbe *self)
                         .known = result->health,
                         .cause = g_strdup(result->cause),
                         .lasted_us = g_get_monotonic_time() - deciding->since_mono_us,
+                        .is_unprobed = json_is_true(json_object_get(self->input, "unprobed")),
+                        .identity = g_strdup(result->identity),
                         .source = g_strdup(result->source),
                         .address = g_strdup(self->result.address),
                         .warning = g_strdup(result->warning)};

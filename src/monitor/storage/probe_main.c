@@ -6,17 +6,19 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/xattr.h>
 #include <sysexits.h>
 
 #include "base/error.h"
+#include "system/block_device.h"
 #include "system/mounts.h"
 #include "system/rados.h"
 
 #define BLOCK 4096
-/* All hosts ask for the same object. Otherwise one placement group that is stuck would look like
- * the fault of the hosts whose objects are in it. */
-#define COMMON_OBJECT "rbd_directory"
+/* Together with the limit of librados, this stays below MSK_STORAGE_HUNG_S. */
+#define ONE_OBJECT_MS 3000
 
 static const char *
 text_of(const json_t *input, const char *key)
@@ -89,21 +91,47 @@ probe_by_writing(const char *directory, const char *name, bool is_hidden, MskSto
     }
 }
 
-/* A network file system asks its server for statvfs(), whatever it has cached. */
+/* A network file system asks its server for statvfs(), whatever it has cached. But in CephFS that
+ * is a monitor, and only the last call needs the metadata server. Returns: 0, or an errno. */
+static int
+query_file_system(const char *path, struct statvfs *ret)
+{
+    struct statx root;
+    char bytes[32];
+
+    if (statvfs(path, ret) < 0) {
+        return errno;
+    }
+    if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &root) < 0 &&
+        health_of(errno) == MSK_STORAGE_FAILED) {
+        return errno;
+    }
+    return getxattr(path, "ceph.dir.rbytes", bytes, sizeof bytes) < 0 &&
+                   health_of(errno) == MSK_STORAGE_FAILED
+               ? errno
+               : 0;
+}
+
 static void
 probe_directory(const char *path, const char *name, MskStorage *ret)
 {
-    g_auto(GStrv) mounts = msk_mounts_read();
+    struct statvfs status = {0};
+    int code = query_file_system(path, &status);
+    g_auto(GStrv) mounts = msk_mounts_read(); /* only now, as the query sets off an automount */
     g_auto(MskMount) mount = msk_mounts_find(mounts, path);
-    struct statvfs status;
 
+    if (msk_mount_is_missing(&mount, path)) {
+        conclude(ret, MSK_STORAGE_UNKNOWN, "%s",
+                 code != 0 ? g_strerror(code) : "nothing is mounted there");
+        return;
+    }
     ret->source = g_strdup(mount.source);
-    if (statvfs(path, &status) < 0) {
-        int code = errno;
-
+    ret->identity = msk_mount_export(&mount);
+    if (ret->identity == NULL && mount.is_shared) {
+        ret->identity = msk_block_identity(MSK_SYSFS, mount.device);
+    }
+    if (code != 0) {
         conclude(ret, health_of(code), "%s", g_strerror(code));
-    } else if (g_strcmp0(mount.point, "/") == 0 && !mount.is_shared) {
-        conclude(ret, MSK_STORAGE_UNKNOWN, "nothing is mounted there");
     } else if (mount.is_read_only) {
         conclude(ret, MSK_STORAGE_FAILED, "its file system is read-only on this host");
     } else if (name != NULL) {
@@ -111,16 +139,22 @@ probe_directory(const char *path, const char *name, MskStorage *ret)
     }
 }
 
-/* Past the page cache, which would answer for a device that does not. */
+/* Past the page cache, which would answer for a device that does not. The kernel takes a LUN
+ * offline or removes it when its target has been unreachable for a while. */
 static void
-probe_device(const char *path, MskStorage *ret)
+probe_device(const char *path, bool has_worked, MskStorage *ret)
 {
     _Alignas(BLOCK) char block[BLOCK];
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_DIRECT);
-    int code = fd < 0 || read(fd, block, sizeof block) < 0 ? errno : 0;
+    ssize_t n = fd >= 0 ? read(fd, block, sizeof block) : -1;
+    int code = n < 0 ? errno : n == 0 ? ENODEV : 0;
+    bool is_gone = has_worked && (code == ENXIO || code == ENODEV || code == ENOENT);
 
     if (code != 0) {
-        conclude(ret, health_of(code), "%s cannot be read: %s", path, g_strerror(code));
+        conclude(ret, is_gone ? MSK_STORAGE_FAILED : health_of(code), "%s cannot be read: %s", path,
+                 g_strerror(code));
+    } else {
+        ret->identity = msk_block_identity_of_path(path);
     }
     if (fd >= 0) {
         (void) close(fd); /* nothing was written to it */
@@ -128,12 +162,12 @@ probe_device(const char *path, MskStorage *ret)
 }
 
 void
-msk_probe_path(const json_t *input, MskStorage *ret)
+msk_probe_path(const json_t *input, bool has_worked, MskStorage *ret)
 {
     if (g_strcmp0(text_of(input, "kind"), "dir") == 0) {
         probe_directory(text_of(input, "path"), text_of(input, "write"), ret);
     } else {
-        probe_device(text_of(input, "path"), ret);
+        probe_device(text_of(input, "path"), has_worked, ret);
     }
 }
 
@@ -142,41 +176,72 @@ msk_probe_path(const json_t *input, MskStorage *ret)
 typedef struct {
     const json_t *input;
     MskRados *rados; /* (nullable) */
+    size_t way;      /* the list of monitors that has answered */
     bool cannot_break_locks;
+    bool is_partly_stuck;
 } Pool;
 
-/* Ceph checks the caps before the address, which is no valid one, so this changes nothing. */
+/* Ceph checks the caps before it parses the address. This one has the form that `profile rbd`
+ * allows, and no release can parse it, so nothing is added. */
 static bool
 cannot_break_locks(MskRados *rados)
 {
     int code = msk_rados_command(rados,
                                  json_pack("{s:s, s:s, s:s}", "prefix", "osd blocklist",
-                                           "blocklistop", "add", "addr", "-/0"),
+                                           "blocklistop", "add", "addr", "none/0"),
                                  NULL);
 
     return code == EACCES || code == EPERM;
 }
 
-/* Returns: 0, or an errno. */
+/* One placement group that is stuck is no outage of the pool, so objects in others are tried too.
+ * All hosts ask for the same ones, or it would look like the fault of some hosts.
+ * Returns: 0, or an errno. */
 static int
-read_pool(const Pool *self)
+read_pool(Pool *self)
 {
-    int code = msk_rados_open_pool(self->rados, text_of(self->input, "path"));
+    static const char *const first[] = {"rbd_directory", NULL};
+    static const char *const others[] = {
+        "rbd_info",      "rbd_children", "rbd_trash",  "rbd_task",      "rbd_mirroring",
+        "rbd_namespace", "masakari.1",   "masakari.2", "rbd_directory", NULL};
+    int code = msk_rados_open_pool(self->rados, text_of(self->input, "path"),
+                                   text_of(self->input, "namespace"));
 
-    return code != 0 ? code : msk_rados_stat(self->rados, COMMON_OBJECT);
+    code = code != 0 ? code : msk_rados_stat_any(self->rados, first, ONE_OBJECT_MS);
+    self->is_partly_stuck = code == ETIMEDOUT;
+    return code == ETIMEDOUT ? msk_rados_stat_any(self->rados, others, MSK_RADOS_LIMIT_MS) : code;
+}
+
+static MskRados *
+connect_by(const json_t *input, size_t way, GError **error)
+{
+    const char *monitors =
+        json_string_value(json_array_get(json_object_get(input, "monitors"), way));
+    bool is_by_conf = monitors != NULL && *monitors == '\0';
+    const MskRadosAccess access = {.conf = text_of(input, is_by_conf ? "own_conf" : "conf"),
+                                   .monitors = is_by_conf ? NULL : monitors,
+                                   .user = text_of(input, "user"),
+                                   .key = text_of(input, "key")};
+
+    return msk_rados_connect(&access, error);
 }
 
 /* A new connection shows whether the key is still valid. The old one is kept until then, because it
- * knows the monitors that have replaced those of the domain's definition. */
+ * knows the monitors that have replaced those of the domain's definition. A domain that has run
+ * for long may name none that still exists, so the first connection tries those of the others. */
 static int
 reconnect_and_read(Pool *self, GError **error)
 {
-    const MskRadosAccess access = {.conf = text_of(self->input, "conf"),
-                                   .monitors = text_of(self->input, "monitors"),
-                                   .user = text_of(self->input, "user"),
-                                   .key = text_of(self->input, "key")};
-    MskRados *rados = msk_rados_connect(&access, error);
+    size_t n_ways = json_array_size(json_object_get(self->input, "monitors"));
+    MskRados *rados = connect_by(self->input, self->way, error);
 
+    for (size_t way = 1; rados == NULL && self->rados == NULL && way < n_ways; way++) {
+        rados = connect_by(self->input, way, NULL);
+        if (rados != NULL) {
+            self->way = way;
+            g_clear_error(error);
+        }
+    }
     if (rados == NULL) {
         return ENOTCONN;
     }
@@ -192,8 +257,14 @@ reconnect_and_read(Pool *self, GError **error)
 
 /* The host reaches Ceph, so a write that fails or hangs is not its fault. */
 static void
-write_pool(const Pool *self, const char *object, MskStorage *ret)
+write_pool(Pool *self, const char *object, MskStorage *ret)
 {
+    const char *const objects[] = {object, NULL};
+
+    if (msk_rados_stat_any(self->rados, objects, ONE_OBJECT_MS) == ETIMEDOUT) {
+        self->is_partly_stuck = true;
+        return;
+    }
     int code = msk_rados_write_and_remove(self->rados, object);
 
     if (code == ENOSPC || code == EDQUOT || code == ETIMEDOUT) {
@@ -216,6 +287,10 @@ probe_pool(Pool *self, MskStorage *ret)
         ret->source = msk_rados_fsid(self->rados);
         ret->address = msk_rados_address(self->rados);
     }
+    if (ret->source != NULL) {
+        ret->identity =
+            g_strconcat(MSK_STORAGE_RBD, ret->source, "/", text_of(self->input, "path"), NULL);
+    }
     if (error != NULL) {
         conclude(ret, error->code == MSK_ERROR_UNAVAILABLE ? MSK_STORAGE_HUNG : MSK_STORAGE_UNKNOWN,
                  "%s", error->message);
@@ -226,8 +301,11 @@ probe_pool(Pool *self, MskStorage *ret)
     } else if (code != 0) {
         conclude(ret, MSK_STORAGE_UNKNOWN, "%s",
                  code == ENOENT ? "Ceph has no such pool" : g_strerror(code));
-    } else if (text_of(self->input, "write") != NULL) {
+    } else if (text_of(self->input, "write") != NULL && !self->is_partly_stuck) {
         write_pool(self, text_of(self->input, "write"), ret);
+    }
+    if (code == 0 && self->is_partly_stuck) {
+        ret->warning = g_strdup("a placement group does not answer; see 'ceph health detail'");
     }
     if (self->cannot_break_locks) {
         g_free(ret->warning);
@@ -249,6 +327,7 @@ msk_probe_main(void)
     json_auto_t *input = json_loadf(stdin, 0, NULL);
     Pool pool = {.input = input};
     bool is_heard = text_of(input, "path") != NULL;
+    bool has_worked = false;
 
     while (is_heard) {
         g_autoptr(MskStorageReport) report = msk_storage_report_new();
@@ -257,8 +336,9 @@ msk_probe_main(void)
         if (g_strcmp0(text_of(input, "kind"), "rbd") == 0) {
             probe_pool(&pool, &found);
         } else {
-            msk_probe_path(input, &found);
+            msk_probe_path(input, has_worked, &found);
         }
+        has_worked = has_worked || found.health == MSK_STORAGE_OK;
         g_array_append_val(report->storages, found);
         json_auto_t *result = msk_storage_report_storages(report);
         g_autofree char *line = json_dumps(result, JSON_COMPACT);

@@ -7,7 +7,9 @@
  * standard input, so that no key is on a command line, and prints one line for each probe.
  *
  *   input   {"kind": "rbd", "dir" or "block", "path": s, "write": s, "of_domain": b,
- *            "conf": s, "monitors": s, "user": s, "key": s}        all but the first two optional
+ *            "namespace": s, "conf": s, "monitors": [s], "user": s, "key": s}
+ *           All but the first two are optional. The lists of monitors are tried in turn, and an
+ *           empty one stands for those of the file "own_conf", or of Ceph's default one.
  *   a line  the "storages" of store/records/storage_report.h, with one entry
  */
 
@@ -23,5 +25,5 @@
 int msk_probe_main(void);
 
 /** msk_probe_path: one probe of the kind "dir" or "block". Blocks for as long as the storage hangs.
- *  @ret: (out) zeroed before. */
-void msk_probe_path(const json_t *input, MskStorage *ret);
+ *  @has_worked: in this process. @ret: (out) zeroed before. */
+void msk_probe_path(const json_t *input, bool has_worked, MskStorage *ret);

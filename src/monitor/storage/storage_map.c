@@ -7,6 +7,16 @@
 #include "system/mounts.h"
 
 #define DIGEST_LENGTH 8
+#define MAX_WAYS      8 /* lists of monitors for one pool; each that is outdated costs 5 s */
+
+/* The parts of the result. */
+typedef struct {
+    const MskStorageSetup *setup;
+    json_t *storages;
+    json_t *unprobed; /* storages too; they come last, as their number is limited */
+    json_t *devices;
+    json_t *directories;
+} Map;
 
 /* @text: (nullable) any bytes; an empty one is left out. */
 static void
@@ -17,6 +27,30 @@ set_text(json_t *object, const char *key, const char *text)
 
         (void) json_object_set_new(object, key, json_string(valid)); /* needs only memory */
     }
+}
+
+/* @texts: an array, to which @text is added unless it is there. */
+static void
+add_text(json_t *texts, const char *text)
+{
+    g_autofree char *valid = g_utf8_make_valid(text, -1);
+
+    for (size_t i = 0; i < json_array_size(texts); i++) {
+        if (g_strcmp0(json_string_value(json_array_get(texts, i)), valid) == 0) {
+            return;
+        }
+    }
+    (void) json_array_append_new(texts, json_string(valid)); /* needs only memory */
+}
+
+/* Returns: (transfer none) the array of that key, which is added if it is missing. */
+static json_t *
+list_of(json_t *input, const char *key)
+{
+    if (json_object_get(input, key) == NULL) {
+        (void) json_object_set_new(input, key, json_array()); /* needs only memory */
+    }
+    return json_object_get(input, key);
 }
 
 static json_t *
@@ -65,26 +99,46 @@ msk_storage_entry_is_valid(const char *entry)
            (g_str_has_prefix(entry, MSK_STORAGE_RBD) && entry[strlen(MSK_STORAGE_RBD)] != '\0');
 }
 
+/* @subject: "POOL" or "POOL/NAMESPACE". The domains of that pool may all name outdated monitors,
+ * so the operator's ceph.conf is tried as well. Their key shows that it is the same cluster. */
 static void
-add_listed(const MskStorageSetup *setup, const char *entry, json_t *storages)
+add_listed_pool(const Map *self, const char *subject)
+{
+    g_auto(GStrv) parts = g_strsplit(subject, "/", 2);
+    json_t *input = new_input(self->setup, "rbd", parts[0]);
+
+    set_text(input, "namespace", parts[1]);
+    set_text(input, "conf", self->setup->ceph_conf);
+    set_text(input, "user", self->setup->ceph_user);
+    g_autofree char *name = add_storage(self->storages, "rbd", subject, input);
+    json_t *taken = json_object_get(self->storages, name);
+
+    if (json_object_get(taken, "key") != NULL && json_object_get(taken, "monitors") != NULL) {
+        set_text(taken, "own_conf", self->setup->ceph_conf);
+        add_text(list_of(taken, "monitors"), "");
+    }
+}
+
+static char *
+add_path(const Map *self, const char *kind, const char *path)
+{
+    return add_storage(self->storages, kind, path, new_input(self->setup, kind, path));
+}
+
+static void
+add_listed(const Map *self, const char *entry)
 {
     g_autofree char *directory = listed_path(entry, "dir");
     g_autofree char *device = listed_path(entry, "block");
-    const char *pool =
-        g_str_has_prefix(entry, MSK_STORAGE_RBD) ? entry + strlen(MSK_STORAGE_RBD) : "";
 
     if (directory != NULL) {
-        g_free(add_storage(storages, "dir", directory, new_input(setup, "dir", directory)));
+        g_free(add_path(self, "dir", directory));
     } else if (device != NULL) {
-        g_free(add_storage(storages, "block", device, new_input(setup, "block", device)));
-    } else if (*pool != '\0') {
-        json_t *input = new_input(setup, "rbd", pool);
-
-        set_text(input, "conf", setup->ceph_conf);
-        set_text(input, "user", setup->ceph_user);
-        g_free(add_storage(storages, "rbd", pool, input));
+        g_free(add_path(self, "block", device));
+    } else if (msk_storage_entry_is_valid(entry)) {
+        add_listed_pool(self, entry + strlen(MSK_STORAGE_RBD));
     } else if (*entry != '\0') {
-        g_free(add_storage(storages, "invalid", entry,
+        g_free(add_storage(self->storages, "invalid", entry,
                            json_pack("{s:s}", "mistake", MSK_STORAGE_ENTRY_FORM)));
     }
 }
@@ -94,14 +148,15 @@ add_listed(const MskStorageSetup *setup, const char *entry, json_t *storages)
 /* The pool is reached as QEMU reaches it, so that the fsid is that of the disk's own cluster. Two
  * clusters can have pools of one name, and then have different secrets or monitors. */
 static char *
-add_pool(const MskStorageSetup *setup, const MskDomainDisk *disk, json_t *storages)
+add_pool(const Map *self, const MskDomainDisk *disk)
 {
+    const MskStorageSetup *setup = self->setup;
     g_autofree char *plain = g_strconcat(MSK_STORAGE_RBD, disk->path, NULL);
     g_autofree char *way = g_strjoin(" ", disk->conf, disk->user,
                                      *disk->secret != '\0' ? disk->secret : disk->monitors, NULL);
     g_autofree char *digest = g_compute_checksum_for_string(G_CHECKSUM_SHA256, way, -1);
     const char *taken =
-        json_string_value(json_object_get(json_object_get(storages, plain), "identity"));
+        json_string_value(json_object_get(json_object_get(self->storages, plain), "access"));
     g_autofree char *subject = taken == NULL || g_str_equal(taken, digest)
                                    ? g_strdup(disk->path)
                                    : g_strdup_printf("%s#%.*s", disk->path, DIGEST_LENGTH, digest);
@@ -109,55 +164,129 @@ add_pool(const MskStorageSetup *setup, const MskDomainDisk *disk, json_t *storag
     bool is_own_user = lacks_key && setup->ceph_user != NULL;
     json_t *input = new_input(setup, "rbd", disk->path);
 
-    set_text(input, "identity", digest);
-    set_text(input, "monitors", disk->monitors);
+    set_text(input, "access", digest);
+    set_text(input, "namespace", disk->space);
     set_text(input, "conf", lacks_key && setup->ceph_conf != NULL ? setup->ceph_conf : disk->conf);
     set_text(input, "user", is_own_user ? setup->ceph_user : disk->user);
     set_text(input, "key", disk->key);
     (void) json_object_set_new(input, "of_domain", json_boolean(!is_own_user)); /* needs memory */
-    return add_storage(storages, "rbd", subject, input);
+    char *name = add_storage(self->storages, "rbd", subject, input);
+    json_t *kept = json_object_get(self->storages, name);
+
+    if (*disk->monitors != '\0' && json_array_size(json_object_get(kept, "monitors")) < MAX_WAYS) {
+        add_text(list_of(kept, "monitors"), disk->monitors);
+    }
+    return name;
+}
+
+/* A mount below that directory is another storage. @directory: (nullable) */
+static bool
+has_file(const char *directory, const char *file, const MskMount *mount)
+{
+    return directory != NULL && msk_path_is_in(file, directory) &&
+           (mount->point == NULL || msk_path_is_in(directory, mount->point));
 }
 
 /* Returns: (nullable) NULL for a file that only this host has. */
 static char *
-add_directory(const MskStorageSetup *setup, const MskDomainDisk *disk, json_t *storages)
+add_directory(const Map *self, const MskDomainDisk *disk)
 {
+    const json_t *remembered = json_object_get(self->setup->before, "directories");
     g_autofree char *file = g_canonicalize_filename(disk->path, "/");
-    g_auto(MskMount) mount = msk_mounts_find(setup->mounts, file);
+    g_auto(MskMount) mount = msk_mounts_find(self->setup->mounts, file);
+    const char *share = mount.is_shared ? mount.point : NULL;
 
-    for (size_t i = 0; setup->listed[i] != NULL; i++) {
-        g_autofree char *directory = listed_path(setup->listed[i], "dir");
+    for (size_t i = 0; self->setup->listed[i] != NULL; i++) {
+        g_autofree char *directory = listed_path(self->setup->listed[i], "dir");
 
-        /* A mount below that directory is another storage. */
-        if (directory != NULL && msk_path_is_in(file, directory) &&
-            (mount.point == NULL || msk_path_is_in(directory, mount.point))) {
-            return add_storage(storages, "dir", directory, new_input(setup, "dir", directory));
+        if (has_file(directory, file, &mount)) {
+            return add_path(self, "dir", directory);
         }
     }
-    return mount.is_shared
-               ? add_storage(storages, "dir", mount.point, new_input(setup, "dir", mount.point))
-               : NULL;
+    for (size_t i = 0; share == NULL && i < json_array_size(remembered); i++) {
+        const char *directory = json_string_value(json_array_get(remembered, i));
+
+        share = has_file(directory, file, &mount) ? directory : NULL;
+    }
+    /* Nova mounts the share of a volume only while an instance needs it. */
+    if (share != NULL && !disk->is_remote) {
+        add_text(self->directories, share);
+    }
+    return share != NULL ? add_path(self, "dir", share) : NULL;
 }
 
-/* The LUNs of an iSCSI target, and the volumes of a volume group, fail together.
+/* The LUNs of a target, and the volumes of a volume group, fail together. A name such as /dev/sdb
+ * means another one on each host. */
+static char *
+name_device(const MskStorageSetup *setup, const char *path)
+{
+    g_autofree char *directory = g_path_get_dirname(path);
+    const char *lun = g_strrstr(path, "-lun-");
+
+    if (g_str_has_prefix(directory, "/dev/") && !g_str_equal(directory, "/dev/mapper") &&
+        !g_str_has_prefix(directory, "/dev/disk/")) {
+        return g_steal_pointer(&directory);
+    }
+    char *subject = lun != NULL ? g_strndup(path, (size_t) (lun - path)) : setup->identify(path);
+
+    return subject != NULL ? subject : g_strdup(path);
+}
+
+/* A device that the kernel has removed stays the storage of the domain that runs on it.
  * Returns: (nullable) NULL for a device that the monitor is not meant to read. */
 static char *
-add_device(const MskStorageSetup *setup, const MskDomainDisk *disk, json_t *storages)
+add_device(const Map *self, const MskDomainDisks *domain, const MskDomainDisk *disk)
 {
+    const MskStorageSetup *setup = self->setup;
     g_autofree char *entry = g_strconcat("block:", disk->path, NULL);
-    g_autofree char *directory = g_path_get_dirname(disk->path);
-    const char *lun = g_strrstr(disk->path, "-lun-");
-    bool is_listed = g_strv_contains(setup->listed, entry);
-    bool is_in_group = !is_listed && g_str_has_prefix(directory, "/dev/") &&
-                       !g_str_equal(directory, "/dev/mapper") &&
-                       !g_str_has_prefix(directory, "/dev/disk/");
-    g_autofree char *subject = lun != NULL && !is_listed
-                                   ? g_strndup(disk->path, (size_t) (lun - disk->path))
-                                   : g_strdup(is_in_group ? directory : disk->path);
+    g_autofree char *key = g_strconcat(domain->uuid, " ", disk->path, NULL);
+    const char *earlier =
+        json_string_value(json_object_get(json_object_get(setup->before, "devices"), key));
+    g_autofree char *subject = g_strv_contains(setup->listed, entry) ? g_strdup(disk->path)
+                               : domain->runs && earlier != NULL     ? g_strdup(earlier)
+                               : setup->can_read(disk->path) ? name_device(setup, disk->path)
+                                                             : NULL;
 
-    return is_listed || setup->can_read(disk->path)
-               ? add_storage(storages, "block", subject, new_input(setup, "block", disk->path))
-               : NULL;
+    if (subject == NULL) {
+        return NULL;
+    }
+    char *name =
+        add_storage(self->storages, "block", subject, new_input(setup, "block", disk->path));
+
+    add_text(list_of(json_object_get(self->storages, name), "devices"), disk->path);
+    set_text(self->devices, key, domain->runs ? subject : NULL);
+    return name;
+}
+
+/* Returns: (nullable) NULL for a local file, and for what is no disk. */
+static char *
+add_unprobed(const Map *self, const MskDomainDisk *disk)
+{
+    bool is_device = disk->kind == MSK_DISK_BLOCK;
+
+    if (!is_device && *disk->protocol == '\0') {
+        return NULL;
+    }
+    return add_storage(self->unprobed, is_device ? "block" : disk->protocol,
+                       is_device                 ? "/dev"
+                       : *disk->monitors != '\0' ? disk->monitors
+                                                 : disk->server,
+                       json_pack("{s:b, s:s}", "unprobed", true, "mistake",
+                                 is_device ? "the monitor may not read these block devices"
+                                           : "there is no probe for this kind of disk"));
+}
+
+static char *
+add_disk(const Map *self, const MskDomainDisks *domain, const MskDomainDisk *disk)
+{
+    char *name = *disk->path == '\0'            ? NULL
+                 : disk->kind == MSK_DISK_RBD   ? add_pool(self, disk)
+                 : disk->kind == MSK_DISK_FILE  ? add_directory(self, disk)
+                 : disk->kind == MSK_DISK_BLOCK ? add_device(self, domain, disk)
+                                                : NULL;
+
+    /* Nova may have disconnected the volumes of a domain that is off. */
+    return name == NULL && domain->runs ? add_unprobed(self, disk) : name;
 }
 
 /* That a directory is listed in [storage] probes does not make it shared. */
@@ -174,7 +303,7 @@ is_shared_file(const MskStorageSetup *setup, const MskDomainDisk *disk)
 }
 
 static json_t *
-add_domain(const MskStorageSetup *setup, const MskDomainDisks *domain, json_t *storages)
+add_domain(const Map *self, const MskDomainDisks *domain)
 {
     json_t *names = json_array();
     bool has_other_disk = false;
@@ -182,36 +311,58 @@ add_domain(const MskStorageSetup *setup, const MskDomainDisks *domain, json_t *s
 
     for (unsigned i = 0; i < domain->disks->len; i++) {
         const MskDomainDisk *disk = g_ptr_array_index(domain->disks, i);
-        g_autofree char *name = *disk->path == '\0'           ? NULL
-                                : disk->kind == MSK_DISK_RBD  ? add_pool(setup, disk, storages)
-                                : disk->kind == MSK_DISK_FILE ? add_directory(setup, disk, storages)
-                                : disk->kind == MSK_DISK_BLOCK ? add_device(setup, disk, storages)
-                                                               : NULL;
+        g_autofree char *name = add_disk(self, domain, disk);
 
         if (name != NULL) {
             (void) json_array_append_new(names, json_string(name)); /* needs only memory */
         }
-        has_other_disk = has_other_disk || name == NULL;
-        has_local_disk = has_local_disk || (!disk->is_remote && !is_shared_file(setup, disk));
+        has_other_disk =
+            has_other_disk || name == NULL || json_object_get(self->storages, name) == NULL;
+        has_local_disk = has_local_disk || (!disk->is_remote && !is_shared_file(self->setup, disk));
     }
     return json_pack("{s:o, s:b, s:b, s:b}", "storages", names, "runs", domain->runs, "other_disk",
                      has_other_disk, "local_disk", has_local_disk);
 }
 
+/* A share is retired when the host runs instances again without it. */
+static void
+add_remembered(const Map *self, bool runs_any)
+{
+    const json_t *remembered = json_object_get(self->setup->before, "directories");
+
+    for (size_t i = 0; i < json_array_size(remembered); i++) {
+        const char *directory = json_string_value(json_array_get(remembered, i));
+
+        if (directory == NULL || *directory != '/') {
+            continue;
+        }
+        g_auto(MskMount) mount = msk_mounts_find(self->setup->mounts, directory);
+
+        if (mount.is_shared || !runs_any) {
+            add_text(self->directories, directory);
+            g_free(add_path(self, "dir", directory));
+        }
+    }
+}
+
 json_t *
 msk_storage_map(const MskStorageSetup *setup, const GPtrArray *domains)
 {
-    json_t *storages = json_object();
+    const Map self = {setup, json_object(), json_object(), json_object(), json_array()};
     json_t *users = json_object();
+    bool runs_any = false;
 
     for (unsigned i = 0; i < domains->len; i++) {
         const MskDomainDisks *domain = g_ptr_array_index(domains, i);
 
-        (void) json_object_set_new(users, domain->uuid,
-                                   add_domain(setup, domain, storages)); /* needs only memory */
+        (void) json_object_set_new(users, domain->uuid, add_domain(&self, domain)); /* memory */
+        runs_any = runs_any || domain->runs;
     }
     for (size_t i = 0; setup->listed[i] != NULL; i++) {
-        add_listed(setup, setup->listed[i], storages);
+        add_listed(&self, setup->listed[i]);
     }
-    return json_pack("{s:o, s:o}", "storages", storages, "domains", users);
+    add_remembered(&self, runs_any);
+    (void) json_object_update_missing_new(self.storages, self.unprobed); /* needs only memory */
+    return json_pack("{s:o, s:o, s:o, s:o}", "storages", self.storages, "domains", users, "devices",
+                     self.devices, "directories", self.directories);
 }

@@ -3,7 +3,7 @@
 
 /*
  * storage_map: which storages a host has, and which domain uses which. However many disks are in a
- * pool, on a file system or behind an iSCSI target, that is one storage. Pure.
+ * pool, on a file system or behind a SAN target, that is one storage. Pure.
  */
 
 #include <jansson.h>
@@ -16,7 +16,9 @@ typedef struct {
     const char *ceph_user;     /* (nullable) */
     const char *write_name;    /* (nullable) of this host's object or file */
     char *const *mounts;       /* see system/mounts.h */
+    const json_t *before;      /* (nullable) the last map; after a start only its "directories" */
     bool (*can_read)(const char *device);
+    char *(*identify)(const char *device); /* see system/block_device.h */
 } MskStorageSetup;
 
 #define MSK_STORAGE_ENTRY_FORM "an entry of [storage] probes is rbd:POOL, dir:/PATH or block:/PATH"
@@ -29,6 +31,11 @@ bool msk_storage_entry_is_valid(const char *entry);
  *
  * Returns: (transfer full)
  *   {"storages": {name: the input of its probe, see probe_main.h},
- *    "domains": {uuid: {"storages": [name], "runs": b, "other_disk": b, "local_disk": b}}}
+ *    "domains": {uuid: {"storages": [name], "runs": b, "other_disk": b, "local_disk": b}},
+ *    "devices": {"UUID PATH": name}, "directories": [path]}
+ *
+ * A storage without a probe has the input {"unprobed": true, "mistake": why}. The directories are
+ * the shares on which this host has had instances. They are probed also while it is empty, so that
+ * a mount that is missing after a boot is noticed.
  */
 json_t *msk_storage_map(const MskStorageSetup *setup, const GPtrArray *domains);

@@ -4,6 +4,7 @@
 #include "base/worker.h"
 #include "monitor/storage/probe.h"
 #include "monitor/storage/storage_map.h"
+#include "system/block_device.h"
 #include "system/mounts.h"
 
 #define LOG_NAME "masakari.monitor.storage"
@@ -17,6 +18,7 @@ struct MskStorageMonitor {
     MskConfig *config;
     char *marker_path;
     bool has_had_storage;
+    json_t *remembered; /* (nullable) what that file had at the start */
 
     MskWorker *worker;
     GTree *domains;      /* uuid to MskDomainDisks */
@@ -84,7 +86,7 @@ msk_storage_monitor_report(const MskStorageMonitor *self)
     {
         MskStorageUser user = describe_user(self, report, uuid, domain);
 
-        if (user.storages != 0 && report->users->len < MSK_MAX_STORAGE_USERS) {
+        if (report->users->len < MSK_MAX_STORAGE_USERS) {
             g_array_append_val(report->users, user);
         }
     }
@@ -120,6 +122,20 @@ differs(json_t *one, json_t *other, const char *key)
                      json_string_value(json_object_get(other, key))) != 0;
 }
 
+/* The volume that it reads has been detached, and others of that target are left. */
+static bool
+has_lost_device(const json_t *present, const json_t *input)
+{
+    const json_t *devices = json_object_get(input, "devices");
+
+    for (size_t i = 0; i < json_array_size(devices); i++) {
+        if (json_equal(json_array_get(devices, i), json_object_get(present, "path")) != 0) {
+            return false;
+        }
+    }
+    return devices != NULL;
+}
+
 /* A new process would forget that the storage has worked. */
 static bool
 needs_new_process(const MskProbe *probe, json_t *input)
@@ -129,7 +145,8 @@ needs_new_process(const MskProbe *probe, json_t *input)
     if (msk_probe_health(probe) == MSK_STORAGE_UNKNOWN) {
         return json_equal(present, input) == 0;
     }
-    return json_object_get(input, "identity") != NULL && differs(present, input, "identity");
+    return (json_object_get(input, "access") != NULL && differs(present, input, "access")) ||
+           has_lost_device(present, input);
 }
 
 static void
@@ -162,7 +179,24 @@ start_probes(MskStorageMonitor *self, json_t *wanted)
     }
 }
 
-/* A storage that fails is probed until it works again, also when its last instance has left. */
+static bool
+can_read(const char *device)
+{
+    return access(device, R_OK) == 0;
+}
+
+/* A storage that fails is probed until it works again, also when its last instance has left. But a
+ * device that was removed need not ever come back under that name. */
+static bool
+awaits_repair(const MskProbe *probe)
+{
+    const json_t *input = msk_probe_input(probe);
+
+    return msk_storage_is_broken(msk_probe_health(probe)) &&
+           (json_object_get(input, "devices") == NULL ||
+            can_read(json_string_value(json_object_get(input, "path"))));
+}
+
 static void
 end_probes(MskStorageMonitor *self, const json_t *wanted)
 {
@@ -170,7 +204,7 @@ end_probes(MskStorageMonitor *self, const json_t *wanted)
 
     for (GTreeNode *at = g_tree_node_first(self->probes); at != NULL; at = g_tree_node_next(at)) {
         if (json_object_get(wanted, g_tree_node_key(at)) == NULL &&
-            !msk_storage_is_broken(msk_probe_health(g_tree_node_value(at)))) {
+            !awaits_repair(g_tree_node_value(at))) {
             g_ptr_array_add(unused, g_tree_node_key(at));
         }
     }
@@ -179,10 +213,22 @@ end_probes(MskStorageMonitor *self, const json_t *wanted)
     }
 }
 
-static bool
-can_read(const char *device)
+/* @before: (nullable) the last map. */
+static void
+remember(MskStorageMonitor *self, const json_t *before)
 {
-    return access(device, R_OK) == 0;
+    json_t *directories = json_object_get(self->map, "directories");
+
+    if (self->has_had_storage ? json_equal(json_object_get(before, "directories"), directories) != 0
+                              : g_tree_nnodes(self->probes) == 0) {
+        return;
+    }
+    json_auto_t *content = json_pack("{s:O}", "directories", directories);
+    g_autofree char *text = json_dumps(content, JSON_COMPACT);
+
+    self->has_had_storage = true;
+    msk_disk_put_in_turn(msk_monitor_disk(self->monitor), self->marker_path,
+                         g_steal_pointer(&text));
 }
 
 static const char *
@@ -206,7 +252,9 @@ follow_domains(MskStorageMonitor *self, bool was_in_doubt)
                                    option(self, "ceph_user"),
                                    write_name,
                                    mounts,
-                                   can_read};
+                                   self->map != NULL ? self->map : self->remembered,
+                                   can_read,
+                                   msk_block_identity_of_path};
     g_autoptr(GPtrArray) domains = g_ptr_array_new();
     json_auto_t *before = self->map;
     int n_before = g_tree_nnodes(self->probes);
@@ -217,10 +265,7 @@ follow_domains(MskStorageMonitor *self, bool was_in_doubt)
     self->map = msk_storage_map(&setup, domains);
     end_probes(self, json_object_get(self->map, "storages"));
     start_probes(self, json_object_get(self->map, "storages"));
-    if (!self->has_had_storage && g_tree_nnodes(self->probes) > 0) {
-        self->has_had_storage = true;
-        msk_disk_put_in_turn(msk_monitor_disk(self->monitor), self->marker_path, g_strdup(""));
-    }
+    remember(self, setup.before);
     /* A new probe reports when it has its first result. */
     bool awaits_probes = before == NULL && g_tree_nnodes(self->probes) > 0;
 
@@ -367,6 +412,7 @@ msk_storage_monitor_new(MskMonitor *monitor, MskConfig *config)
     self->config = msk_config_ref(config);
     self->marker_path = g_build_filename(msk_monitor_state_dir(monitor), "has-storage", NULL);
     self->has_had_storage = g_file_test(self->marker_path, G_FILE_TEST_EXISTS);
+    self->remembered = json_load_file(self->marker_path, 0, NULL); /* 0.4.0 left it empty */
     self->worker = msk_worker_new("disks");
     self->domains =
         g_tree_new_full(compare_names, NULL, NULL, (GDestroyNotify) msk_domain_disks_free);
@@ -388,6 +434,7 @@ msk_storage_monitor_free(MskStorageMonitor *self)
     g_tree_unref(self->domains);
     g_hash_table_unref(self->changed);
     json_decref(self->map);
+    json_decref(self->remembered);
     msk_config_unref(self->config);
     g_free(self->marker_path);
     g_free(self);

@@ -9,6 +9,7 @@
  *
  * A host that has never had such a storage has no report. <state_dir>/has-storage remembers that it
  * has had one, because the engine then needs to hear that the storage or its instances are gone.
+ * The file holds the "directories" of storage_map.h.
  *
  * Threads: belongs to the thread that iterates the default GMainContext; a worker asks libvirt.
  */

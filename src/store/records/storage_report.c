@@ -28,7 +28,24 @@ msk_storage_clear(MskStorage *self)
     g_free(self->source);
     g_free(self->address);
     g_free(self->warning);
+    g_free(self->identity);
+    g_free(self->had_identity);
+    g_free(self->had_source);
     *self = (MskStorage){0};
+}
+
+bool
+msk_storage_is_identified(const MskStorage *self)
+{
+    return self->identity != NULL || self->source != NULL;
+}
+
+bool
+msk_storage_is_same(const MskStorage *one, const MskStorage *other)
+{
+    return one->identity != NULL && other->identity != NULL
+               ? g_str_equal(one->identity, other->identity)
+               : one->source != NULL && g_strcmp0(one->source, other->source) == 0;
 }
 
 MskStorageReport *
@@ -78,6 +95,18 @@ msk_storage_report_user(const MskStorageReport *self, const char *uuid)
         }
     }
     return NULL;
+}
+
+bool
+msk_storage_user_is_probed(const MskStorageReport *self, const MskStorageUser *user)
+{
+    for (unsigned i = 0; i < self->storages->len; i++) {
+        if ((user->storages & (UINT32_C(1) << i)) != 0 &&
+            !g_array_index(self->storages, MskStorage, i).is_unprobed) {
+            return true;
+        }
+    }
+    return false;
 }
 
 char *
@@ -135,12 +164,16 @@ msk_storage_report_storages(const MskStorageReport *self)
 
         set_text(one, "name", storage->name);
         set_text(one, "cause", storage->cause);
+        set_text(one, "identity", storage->identity);
         set_text(one, "source", storage->source);
         set_text(one, "address", storage->address);
         set_text(one, "warning", storage->warning);
         set_text(one, "known",
                  storage->known != storage->health ? health_names[storage->known] : NULL);
+        set_flag(one, "unprobed", storage->is_unprobed);
         set_flag(one, "used", storage->is_used);
+        set_text(one, "had_identity", storage->had_identity);
+        set_text(one, "had_source", storage->had_source);
         (void) json_array_append_new(all, one); /* needs only memory */
     }
     return all;
@@ -202,6 +235,10 @@ add_storage(MskStorageReport *self, const json_t *object)
         return false;
     }
     MskStorage storage = {.name = g_steal_pointer(&name),
+                          .identity = msk_report_line(text_of(object, "identity")),
+                          .had_identity = msk_report_line(text_of(object, "had_identity")),
+                          .had_source = msk_report_line(text_of(object, "had_source")),
+                          .is_unprobed = json_is_true(json_object_get(object, "unprobed")),
                           .health = health,
                           .cause = msk_report_line(text_of(object, "cause")),
                           .lasted_us = seconds * G_USEC_PER_SEC,
@@ -274,20 +311,51 @@ msk_storage_report_parse(const json_t *storages, const json_t *users, GError **e
     return g_steal_pointer(&self);
 }
 
+static void
+remember(MskStorage *self, const char *identity, const char *source)
+{
+    g_free(self->had_identity);
+    g_free(self->had_source);
+    self->had_identity = g_strdup(identity);
+    self->had_source = g_strdup(source);
+}
+
+/* @before: (nullable) */
+static void
+follow_storage(MskStorage *self, const MskStorage *before, bool is_run_on)
+{
+    bool is_unknown = self->health == MSK_STORAGE_UNKNOWN;
+
+    self->known = is_unknown && before != NULL ? before->known : self->health;
+    /* A monitor that starts during an outage cannot tell which storage it has lost. */
+    if (is_unknown && before != NULL && !msk_storage_is_identified(self)) {
+        self->identity = g_strdup(before->identity);
+    }
+    if (self->health == MSK_STORAGE_OK && is_run_on) {
+        remember(self, self->identity, self->source);
+    } else {
+        remember(self, before != NULL ? before->had_identity : NULL,
+                 before != NULL ? before->had_source : NULL);
+    }
+}
+
 void
 msk_storage_report_follow(MskStorageReport *self, const MskStorageReport *last)
 {
     uint32_t used = 0;
+    uint32_t run_on = 0;
 
     for (unsigned i = 0; i < self->users->len; i++) {
-        used |= g_array_index(self->users, MskStorageUser, i).storages;
+        const MskStorageUser *user = &g_array_index(self->users, MskStorageUser, i);
+
+        used |= user->storages;
+        run_on |= user->runs ? user->storages : 0;
     }
     for (unsigned i = 0; i < self->storages->len; i++) {
         MskStorage *storage = &g_array_index(self->storages, MskStorage, i);
-        const MskStorage *before = msk_storage_report_find(last, storage->name);
 
         storage->is_used = (used & (UINT32_C(1) << i)) != 0;
-        storage->known = storage->health == MSK_STORAGE_UNKNOWN && before != NULL ? before->known
-                                                                                  : storage->health;
+        follow_storage(storage, msk_storage_report_find(last, storage->name),
+                       (run_on & (UINT32_C(1) << i)) != 0);
     }
 }

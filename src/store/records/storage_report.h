@@ -6,10 +6,11 @@
  * that use them. Each report has the whole present state, and replaces the one before.
  *
  *   "storages":  [{"name": "rbd:vms", "health": "hung", "cause": s, "seconds": 42,
- *                  "source": s, "address": s, "warning": s}]
+ *                  "identity": s, "source": s, "address": s, "warning": s, "unprobed": b}]
  *   "instances": [{"uuid": s, "storages": [0], "runs": b, "other_disk": b, "local_disk": b}]
  *
- * Only name, health, uuid and storages are required. Unknown keys are ignored.
+ * Only name, health, uuid and storages are required. Unknown keys are ignored. A monitor of 0.4.0
+ * sends no identity, and lists neither unprobed storages nor instances without a probed one.
  *
  * Plain data and pure functions; the owner of a struct owns its strings.
  */
@@ -23,6 +24,10 @@
 #define MSK_MAX_STORAGES      32
 #define MSK_MAX_STORAGE_USERS 1000 /* so that a report fits into a request of the default size */
 #define MSK_STORAGE_RBD       "rbd:"
+#define MSK_STORAGE_DIRECTORY "dir:"
+
+/* The cause of `unknown` while a new probe has no result. */
+#define MSK_STORAGE_FIRST_PROBE "its first probe has not ended"
 
 /* A failure is known within the sum of these two. */
 #define MSK_STORAGE_PROBE_S 10
@@ -32,17 +37,23 @@
 #define MSK_STORAGE_OUTAGE_REPORT_S 15
 
 typedef struct {
-    char *name; /* the same on all hosts: "rbd:POOL", "dir:PATH" or "block:PATH" */
+    char *name; /* on this host, such as "rbd:POOL", "dir:PATH" or "block:PATH" */
+    /* (nullable) What it is, on any host: "rbd:FSID/POOL", "nfs:SERVER:/EXPORT", "iscsi:TARGET".
+     * Several storages of one report can have the same. */
+    char *identity;
     MskStorageHealth health;
     char *cause;       /* (nullable) unless it is ok */
     int64_t lasted_us; /* for how long it has been ok, or broken, by the monitor's clock */
     char *source;      /* (nullable) the fsid of its Ceph cluster, or what is mounted there */
     char *address;     /* (nullable) under which Ceph sees the host */
     char *warning;     /* (nullable) what would keep instances from working after a recovery */
+    bool is_unprobed;  /* an instance uses it, but no probe covers it; so it is unknown */
 
     /* The store adds these. */
     MskStorageHealth known; /* the last health other than unknown; unknown if there was none */
     bool is_used;           /* by an instance */
+    char *had_identity;     /* (nullable) when an instance last ran on it here, */
+    char *had_source;       /* (nullable) as is this */
 } MskStorage;
 
 typedef struct {
@@ -67,6 +78,12 @@ void msk_storage_report_free(MskStorageReport *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskStorageReport, msk_storage_report_free)
 
 void msk_storage_clear(MskStorage *self);
+
+/** msk_storage_is_identified: whether anything but its name says what it is. */
+bool msk_storage_is_identified(const MskStorage *self);
+
+/** msk_storage_is_same: for two of one name; by their identities, or else by their sources. */
+bool msk_storage_is_same(const MskStorage *one, const MskStorage *other);
 
 /** msk_storage_health_name: Returns: (static) as stored, and as operators and metrics see it. */
 const char *msk_storage_health_name(MskStorageHealth health);
@@ -94,6 +111,9 @@ void msk_storage_report_follow(MskStorageReport *self, const MskStorageReport *l
 /* These return NULL if there is none. @self: (nullable) */
 const MskStorage *msk_storage_report_find(const MskStorageReport *self, const char *name);
 const MskStorageUser *msk_storage_report_user(const MskStorageReport *self, const char *uuid);
+
+/** msk_storage_user_is_probed: whether a probe covers at least one of its disks. */
+bool msk_storage_user_is_probed(const MskStorageReport *self, const MskStorageUser *user);
 
 /** msk_storage_describe: Returns: (transfer full) such as "rbd:vms is hung: no answer". */
 char *msk_storage_describe(const MskStorage *self);

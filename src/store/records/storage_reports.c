@@ -402,6 +402,7 @@ is_same_storage(const MskStorage *one, const MskStorage *before, int64_t later_u
 {
     return g_str_equal(one->name, before->name) && one->health == before->health &&
            g_strcmp0(one->cause, before->cause) == 0 &&
+           (one->identity == NULL || g_strcmp0(one->identity, before->identity) == 0) &&
            g_strcmp0(one->source, before->source) == 0 &&
            g_strcmp0(one->address, before->address) == 0 &&
            g_strcmp0(one->warning, before->warning) == 0 &&
