@@ -277,7 +277,10 @@ find_slot(Plan *self, MskDemand *const *demands, unsigned n)
             return true;
         }
     }
-    return make_room(self, demands, 1);
+    bool is_decided =
+        self->ends_early && self->has_tried_all && demand->source->ways[1] == MSK_WAY_NONE;
+
+    return !is_decided && make_room(self, demands, 1);
 }
 
 /* Returns: whether the first of @demands has got a target. */

@@ -3,6 +3,9 @@
 
 #include <stdlib.h>
 
+/* What it costs to sort one instance, and to move it in the heap. */
+#define CHECKS_PER_SPREAD 16
+
 typedef struct {
     MskDemand *demand;
     MskSlot *before;  /* (nullable) */
@@ -202,7 +205,7 @@ msk_repack(MskRoom *room, const GPtrArray *demands, int64_t *effort)
     Packing self = {.room = room,
                     .items = items,
                     .n_items = demands->len,
-                    .n_checks = (int64_t) demands->len + room->n_slots};
+                    .n_checks = CHECKS_PER_SPREAD * (int64_t) demands->len + room->n_slots};
     MskAmounts free;
 
     for (unsigned i = 0; i < demands->len; i++) {
