@@ -1,16 +1,33 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Evacuations whose targets the engine names, on a real Nova, whose scheduler has the last word."""
+"""Evacuations whose targets the engine names, on a current Nova, whose scheduler has the last word.
+"""
 import contextlib
 from collections.abc import Iterator
 
+import pytest
+
+from kit.cloud import Cloud
 from kit.host import wait_until
+from kit.keystone import WITH_CACHE
+from kit.machines.openstack import chosen
 from kit.openstack.nova_guests import forget, leave_room
 from kit.openstack.openstack_stubs import IMAGE_ID
 from kit.product.forecast import fates, what_if
 from kit.product.recovery_site import HOST_GONE, cloud_site
 
+pytestmark = pytest.mark.full
+
 SMALL, LARGE = 64, 512  # MiB
 ONE_ATTEMPT = {"process_unfinished_notifications_interval": 3600}
+
+
+@pytest.fixture(name="current", scope="module")
+def fixture_current():
+    """The cloud of the other tests has this machine's Nova."""
+    made = Cloud(hosts=("cmp1", "cmp2", "cmp3"), openstack=chosen())
+    made.keystone.more_options = WITH_CACHE
+    with made:
+        yield made
 
 
 @contextlib.contextmanager
@@ -56,11 +73,11 @@ def place_of(nova, server):
     return seen["status"], seen["OS-EXT-SRV-ATTR:host"]
 
 
-def test_the_large_instance_gets_its_only_host(cloud):
+def test_the_large_instance_gets_its_only_host(current):
     """The scheduler would send the first small one to cmp1, which has the most free memory."""
-    nova, doomed = cloud.nova, "targets-large"
+    nova, doomed = current.nova, "targets-large"
     with doomed_host(nova, doomed, cmp1=LARGE + SMALL // 2, cmp2=LARGE - SMALL) as made, \
-            cloud_site(cloud, **ONE_ATTEMPT) as site:
+            cloud_site(current, **ONE_ATTEMPT) as site:
         servers = {name: boot(nova, name, doomed, mib)
                    for name, mib in (("db", LARGE), ("web1", SMALL), ("web2", SMALL))}
         made += servers.values()
@@ -73,13 +90,13 @@ def test_the_large_instance_gets_its_only_host(cloud):
             assert nova.evacuations(server, doomed) == ["done"], name
 
 
-def test_a_host_on_maintenance_is_avoided_after_a_refusal_too(cloud):
+def test_a_host_on_maintenance_is_avoided_after_a_refusal_too(current):
     """The planner does not see the step size, for which Placement refuses cmp2."""
-    nova, doomed = cloud.nova, "targets-maintenance"
+    nova, doomed = current.nova, "targets-maintenance"
     step = ("UPDATE inventories i JOIN resource_providers p ON p.id = i.resource_provider_id"
             " SET i.step_size = {} WHERE p.name = 'cmp2'")
     with doomed_host(nova, doomed, cmp1=8 * LARGE, cmp2=4 * LARGE, cmp3=2 * LARGE) as made, \
-            cloud_site(cloud, **ONE_ATTEMPT) as site:
+            cloud_site(current, **ONE_ATTEMPT) as site:
         made.append(server := boot(nova, "web", doomed, SMALL))
         site.segment_of("auto", doomed, "cmp1", "cmp2", "cmp3")
         site.services.manage("host", "maintenance", "cmp1", "on")
