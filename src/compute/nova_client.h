@@ -149,7 +149,8 @@ bool msk_compute_find_live_migration(MskCompute *self, MskComputeCall *call, con
                                      char **ret_target, GError **error);
 
 /** msk_compute_list_live_migrations: Returns: (transfer full) (element-type MskMigration) those of
- * a server, the newest first; also those that have ended, or that no host has taken up yet. */
+ * a server, the newest first; also those that have ended, or that no host has taken up yet.
+ * @uuid: (nullable) NULL for those of all servers that are running. */
 GPtrArray *msk_compute_list_live_migrations(MskCompute *self, MskComputeCall *call,
                                             const char *uuid, GError **error);
 

@@ -183,10 +183,12 @@ msk_nova_api_list_live_migrations(MskCompute *compute, MskComputeCall *call, con
 {
     g_autoptr(GPtrArray) migrations =
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_migration_free);
-    g_autofree char *what = g_strdup_printf("list the live migrations of server %s", uuid);
-    g_autofree char *uuid_text = g_uri_escape_string(uuid, NULL, false);
-    g_autofree char *path =
-        g_strdup_printf("/os-migrations?migration_type=live-migration&instance_uuid=%s", uuid_text);
+    g_autofree char *what = uuid != NULL
+                                ? g_strdup_printf("list the live migrations of server %s", uuid)
+                                : g_strdup("list the running live migrations");
+    g_autofree char *value = g_uri_escape_string(uuid != NULL ? uuid : "running", NULL, false);
+    g_autofree char *path = g_strdup_printf("/os-migrations?migration_type=live-migration&%s=%s",
+                                            uuid != NULL ? "instance_uuid" : "status", value);
 
     if (!msk_nova_api_list_pages(compute, call, (MskNovaRequest){.what = what, .path = path},
                                  msk_nova_parse_migrations, migrations, NULL, error)) {

@@ -718,6 +718,7 @@ evacuate_later(void *data)
         set_state(server, MSK_VM_STOPPED);
     } else {
         boot(server, target);
+        server->started_by_id = sim_is_right(server) ? job->migration->id : 0;
     }
     if (server->shown_on != NULL) {
         sim_sleep(cloud.rest_us);
@@ -1067,6 +1068,7 @@ static bool
 begin_read(const char *what, SimFault *ret_fault, GError **error)
 {
     *ret_fault = sim_begin_call(what);
+    cloud.n_calls += g_str_equal(what, "list services") ? 0 : 1;
     sim_sleep(cloud.call_us / 2);
     return !cloud.away || no_answer(error);
 }
@@ -1120,6 +1122,7 @@ request(MskComputeCall *call, Request *request, GError **error)
     g_autoptr(GError) reason = NULL;
     bool done = false;
 
+    cloud.n_calls++;
     request->id = g_strdup(call->request_id); /* it may take effect late */
     sim_sleep(cloud.call_us / 2);
     if (cloud.away ||
@@ -1394,6 +1397,18 @@ list_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *ca
     return end_list(fault, error) ? g_steal_pointer(&answer) : NULL;
 }
 
+/* A migration that is done shows that Nova has started the server on its target, but no more. */
+static void
+note_arrival(const MskMigration *migration)
+{
+    SimServer *server = sim_find_server(migration->instance_uuid);
+
+    if (g_str_equal(migration->status, "done") && migration->id == server->started_by_id) {
+        server->seen_us =
+            MAX(server->seen_us, migration->updated_us - nova_now_us() + sim_now_us());
+    }
+}
+
 /* What a silent cell has is left out. */
 static GPtrArray *
 list_changed_evacuations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
@@ -1414,6 +1429,7 @@ list_changed_evacuations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComput
             strcmp(one->status, "accepted") != 0 &&
             one->updated_us >= since_us + ahead_us - CLOCKS_US) {
             g_ptr_array_add(answer, copy_migration(one));
+            note_arrival(one);
         }
     }
     return end_list(fault, error) ? g_steal_pointer(&answer) : NULL;
@@ -1592,7 +1608,6 @@ static GPtrArray *
 list_live_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
                      const char *uuid, GError **error)
 {
-    const SimServer *server = sim_find_server(uuid);
     SimFault fault;
 
     if (!begin_read("list live migrations", &fault, error) || !end_read(fault, error)) {
@@ -1600,8 +1615,18 @@ list_live_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCal
     }
     GPtrArray *answer = g_ptr_array_new_with_free_func(free_migration);
 
-    if (server != NULL && server->live_migration.status != NULL) {
-        g_ptr_array_add(answer, copy_migration(&server->live_migration));
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+        bool is_wanted = uuid != NULL ? g_str_equal(server->uuid, uuid)
+                                      : server->migrating_to != NULL || server->arriving_on != NULL;
+
+        if (is_wanted && server->live_migration.status != NULL) {
+            MskMigration *copy = copy_migration(&server->live_migration);
+
+            g_free(copy->instance_uuid);
+            copy->instance_uuid = g_strdup(server->uuid);
+            g_ptr_array_add(answer, copy);
+        }
     }
     return answer;
 }

@@ -118,6 +118,7 @@ typedef struct {
     unsigned copies;                  /* a bit for each host where it runs */
     unsigned life;                    /* counts its starts */
     int64_t booted_us;                /* of the last one, on sim_now_us() */
+    int64_t started_by_id;            /* the evacuation that has started it, as its owner wants */
     unsigned n_evacuations;           /* that ended on another host */
     bool hangs;                       /* its guest, or a disk */
     bool powered_itself_off;          /* its guest did, and nobody has started it since */
@@ -223,6 +224,7 @@ typedef struct {
     int64_t notice_us;         /* until Nova or libvirt notices that a server has died */
     int64_t stop_us;
     int64_t evacuation_us;
+    unsigned n_calls; /* to Nova and Placement, but for the heartbeats that every engine polls */
     int64_t rebuild_gap_us; /* Nova completes one evacuation in this time; 0: any number */
     int64_t next_rebuild_us;
     int64_t snapshot_us;        /* to copy the disk */

@@ -671,6 +671,10 @@ happen(void *data)
         if (g_strcmp0(sim_find_host(words[3])->disabled_reason, words[4]) != 0) {
             sim_fail("%s is not disabled with the reason '%s'", words[3], words[4]);
         }
+    } else if (strcmp(words[2], "expect-calls") == 0) {
+        if (cloud.n_calls > strtoul(words[3], NULL, 10)) {
+            sim_fail("Nova has got %u calls, more than %s", cloud.n_calls, words[3]);
+        }
     } else if (strcmp(words[2], "expect-work") == 0) {
         g_autoptr(MskWork) work = sim_last_work(sim_find_host(words[3]));
         const char *state = work != NULL ? msk_work_state_name(work->state) : "none";

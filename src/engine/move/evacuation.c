@@ -23,6 +23,8 @@ msk_evacuation_init(MskEvacuation *self, MskRecovery *recovery)
                             .host = recovery->host->name,
                             .moves = g_array_new(FALSE, FALSE, sizeof(MskMove)),
                             .joined = g_ptr_array_new_with_free_func(g_free),
+                            .servers.one_reads = MSK_LIMIT(1),
+                            .live_migrations.one_reads = MSK_LIMIT(1),
                             .one_lists = MSK_LIMIT(1),
                             .one_checks = MSK_LIMIT(1)};
     load_settings(self);
@@ -60,6 +62,8 @@ msk_evacuation_clear(MskEvacuation *self)
     g_clear_pointer(&self->joined, g_ptr_array_unref);
     g_clear_pointer(&self->reserved_reason, g_free);
     g_clear_pointer(&self->targets, g_ptr_array_unref);
+    g_clear_pointer(&self->servers.entries, g_ptr_array_unref);
+    g_clear_pointer(&self->live_migrations.entries, g_ptr_array_unref);
     g_clear_pointer(&self->open_moves, g_ptr_array_unref);
     g_clear_pointer(&self->plan, msk_shared_plan_unref);
 }

@@ -44,6 +44,13 @@ typedef struct {
 
 void msk_listing_clear(MskListing *self);
 
+/* An answer of the backend that serves several moves. */
+typedef struct {
+    MskLimit one_reads; /* protects what follows */
+    GPtrArray *entries; /* (nullable) NULL if the query has failed */
+    int64_t asked_us;   /* on msk_now_us(); 0: never */
+} MskSharedList;
+
 typedef struct MskEvacuation {
     MskRecovery *recovery;
     const char *host;
@@ -68,6 +75,11 @@ typedef struct MskEvacuation {
     GPtrArray *targets;      /* (nullable) MskTarget: the other hosts of the segment */
     MskPace pace;
     unsigned n_places;
+
+    /* See nova/shared_reads.c. */
+    MskSharedList servers;
+    MskSharedList live_migrations;
+    _Atomic unsigned n_just_locked; /* moves that have still to read their server after that */
 
     /* For moves that wait for their turn. */
     MskLimit one_lists;    /* protects what follows */

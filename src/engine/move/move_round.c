@@ -348,6 +348,7 @@ msk_round_plan(MskEvacuation *self)
     unsigned n_earlier = self->rows->len;
 
     self->first_new_row = n_earlier;
+    self->live_migrations.asked_us = 0;
     msk_recovery_event(self->recovery, MSK_EVENT_PLANNING, NULL);
     if (!list_instances(self)) {
         return MSK_STOPPED;

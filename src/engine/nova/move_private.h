@@ -6,6 +6,7 @@
  *
  *   nova_move.c      the loop: read the server, ask evacuation_step.h, take the step
  *   move_reading.c   what Nova says about the server and its migrations
+ *   shared_reads.c   lists that answer the same question of several moves
  *   move_wish.c      whether the server is to run on its new host
  *   move_target.c    which host a request names
  *   move_request.c   one request to Nova, and what follows from its answer
@@ -43,6 +44,7 @@ typedef struct {
     bool has_place;         /* it counts against the limit of pace.h */
     bool has_ended;         /* Nova has told that the evacuation has, since the last wait */
     bool is_source_cleaned; /* nova-compute has started there, and removed the domain */
+    bool is_just_locked;    /* it counts in the evacuation's n_just_locked */
     bool is_timed;          /* its speed is still to be noted */
     unsigned n_uncertain;   /* refusals of its evacuation */
     int64_t lost_id;        /* of the last migration that was given up */
@@ -60,12 +62,22 @@ typedef struct {
     int64_t changed_us;    /* a record that was read before this is out of date */
     int64_t remembered_us; /* the read_us of the record from which row->wish was found */
     int64_t locked_us;     /* 0: not by this move */
-    int64_t advanced_us;   /* when its rebuild was last seen to reach a further task */
+    int64_t requested_us;  /* when Nova accepted its evacuation; before that, when the move began */
+    int64_t request_took_us;
+    int64_t advanced_us; /* when its rebuild was last seen to reach a further task */
     int64_t deadline_us;
 } MskNovaMove;
 
 MskOutcome msk_nova_move_read_server(MskNovaMove *self);
 MskOutcome msk_nova_move_read_migrations(MskNovaMove *self);
+/** msk_nova_move_note_lock: whether its next read is the one that follows its lock. */
+void msk_nova_move_note_lock(MskNovaMove *self, bool is_just_locked);
+/** msk_nova_move_find_listed: that read. @ret_asked_us: (out)
+ *  Returns: (transfer full) (nullable) NULL if it has to query its server by itself. */
+MskServer *msk_nova_move_find_listed(MskNovaMove *self, int64_t *ret_asked_us);
+/** msk_nova_move_may_be_migrating: false if Nova has listed no live migration of the server in
+ *  this round. */
+bool msk_nova_move_may_be_migrating(const MskNovaMove *self);
 /** msk_nova_move_find_wish: sets it in the row, unless Nova or the database do not answer. */
 void msk_nova_move_find_wish(MskNovaMove *self);
 /** msk_nova_move_choose_target: for a choice that is open. Blocks. */

@@ -51,10 +51,14 @@ msk_nova_move_read_server(MskNovaMove *self)
     while (!msk_recovery_is_stopped(self->recovery)) {
         MskComputeCall call = msk_recovery_read(self->recovery);
         g_autoptr(GError) error = NULL;
-        int64_t asked_us = msk_now_us();
+        int64_t asked_us = 0;
         MskServer *server =
-            msk_compute_get_server(self->recovery->context->compute, &call, &ref, &error);
+            self->is_just_locked ? msk_nova_move_find_listed(self, &asked_us) : NULL;
 
+        if (server == NULL) {
+            asked_us = msk_now_us();
+            server = msk_compute_get_server(self->recovery->context->compute, &call, &ref, &error);
+        }
         if (server == NULL && g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
             server = msk_server_new(ref.uuid);
             server->vm_state = MSK_VM_DELETED;
@@ -138,6 +142,7 @@ msk_nova_move_read_migrations(MskNovaMove *self)
         self->recovery->context->compute, &call, self->evacuation->host, &error);
 
     self->changed_us = self->record.read_us + 1;
+    msk_nova_move_note_lock(self, false); /* a shared list may be older than the migrations */
     if (migrations == NULL) {
         msk_recovery_failed(self->recovery, error);
         return msk_nova_move_pause(self, msk_nova_pause_after_failure(&call));

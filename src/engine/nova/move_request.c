@@ -69,12 +69,13 @@ send(const MskNovaMove *self, MskEvacuationStep step, MskComputeCall *call, GErr
 
 /* What the request has changed is read again; for a lock see do_step(). */
 static void
-on_sent(MskNovaMove *self, MskEvacuationStep step)
+on_sent(MskNovaMove *self, MskEvacuationStep step, int64_t sent_us)
 {
     g_clear_pointer(&self->row->message, g_free);
     if (step == MSK_STEP_LOCK) {
         self->facts.skips_lock = true;
         self->locked_us = msk_now_us();
+        msk_nova_move_note_lock(self, true);
         return;
     }
     self->changed_us = msk_now_us();
@@ -82,6 +83,8 @@ on_sent(MskNovaMove *self, MskEvacuationStep step)
         MSK_MIGRATIONS_OUTDATED; /* a reset hides an evacuation that has just begun */
     if (step == MSK_STEP_EVACUATE) {
         self->facts.phase = MSK_EVACUATION_ACCEPTED;
+        self->requested_us = msk_now_us();
+        self->request_took_us = self->requested_us - sent_us;
         self->is_timed = true;
         self->has_ended = false; /* that was an earlier one */
         msk_nova_move_start_clock(self);
@@ -250,6 +253,6 @@ msk_nova_move_request(MskNovaMove *self, MskEvacuationStep step)
     if (!is_sent) {
         return on_refused(self, step, &call, error);
     }
-    on_sent(self, step);
+    on_sent(self, step, sent_us);
     return MSK_DONE;
 }

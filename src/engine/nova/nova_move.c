@@ -52,22 +52,46 @@ note_speed(MskNovaMove *self)
     self->is_timed = self->is_timed && !msk_nova_move_is_slow(self) && !self->has_ended;
 }
 
+/* Until its own evacuation is slow, the poller tells a move all that it needs to know. */
+static int64_t
+next_read_us(const MskNovaMove *self)
+{
+    int64_t now_us = msk_now_us();
+    int64_t slow_us =
+        self->deadline_us - self->recovery->context->settings->wait_period_after_evacuation_us / 2;
+    int64_t read_us =
+        CLAMP(late_after_us(self), now_us + MSK_MOVE_POLL_US, now_us + MSK_EVACUATION_POLL_US);
+
+    return self->facts.phase == MSK_EVACUATION_ACCEPTED
+               ? MAX(read_us, MIN(slow_us + MSK_MOVE_POLL_US, now_us + MSK_LISTED_EVACUATION_US))
+               : read_us;
+}
+
+/* Nova starts what it evacuates, unless that was stopped. So no request would follow a read. */
+static bool
+is_done_on_arrival(const MskNovaMove *self)
+{
+    return self->facts.phase == MSK_EVACUATION_ACCEPTED && self->row->wish == MSK_WISH_RUNNING &&
+           self->record.server->vm_state != MSK_VM_STOPPED;
+}
+
 /* Waits until Nova may have done what the record shows it to do. The place is free once the
  * evacuation has ended, whatever came of it. */
 static MskOutcome
 wait_for_nova(MskNovaMove *self)
 {
-    int64_t now_us = msk_now_us();
-    int64_t late_us = late_after_us(self);
+    g_autofree char *target = NULL;
     bool is_under_way =
         (self->facts.phase == MSK_EVACUATION_ACCEPTED || self->facts.open == MSK_OPEN_UNDER_WAY) &&
         !self->has_ended && g_strcmp0(self->record.server->host, self->evacuation->host) == 0;
-    const MskEvacuationWait wait = {
-        .uuid = self->row->instance_uuid,
-        .source_host = self->evacuation->host,
-        .last_ended_id = self->record.last_ended_id,
-        .seen_us = self->record.read_us,
-        .until_us = CLAMP(late_us, now_us + MSK_MOVE_POLL_US, now_us + MSK_EVACUATION_POLL_US)};
+    const MskEvacuationWait wait = {.uuid = self->row->instance_uuid,
+                                    .source_host = self->evacuation->host,
+                                    .last_ended_id = self->record.last_ended_id,
+                                    .seen_us = self->record.read_us,
+                                    .began_us = self->requested_us,
+                                    .request_us = self->request_took_us,
+                                    .until_us = next_read_us(self),
+                                    .unlisted_until_us = msk_now_us() + MSK_UNLISTED_EVACUATION_US};
 
     self->changed_us = MAX(self->changed_us, self->record.read_us + 1);
     self->has_ended = false;
@@ -78,13 +102,17 @@ wait_for_nova(MskNovaMove *self)
     /* One that an earlier engine has requested may have none. */
     self->has_place = self->has_place || msk_limit_try(&self->evacuation->places);
     self->has_ended = msk_server_poller_wait(msk_nova_state(self->recovery->context)->poller,
-                                             self->recovery, &wait);
+                                             self->recovery, &wait, &target);
     note_speed(self);
     if (self->has_ended) {
         msk_nova_state(self->recovery->context)->last_end_us = msk_now_us();
         self->migrations = MSK_MIGRATIONS_OUTDATED;
         self->facts.has_settled = false;
         msk_nova_move_leave_place(self);
+    }
+    if (target != NULL && is_done_on_arrival(self)) {
+        self->row->dest_host = g_steal_pointer(&target);
+        return msk_nova_move_end(self, MSK_MOVE_SUCCEEDED, NULL);
     }
     return msk_nova_move_pause(self, 0);
 }
@@ -156,7 +184,7 @@ wait_for_arrival(MskNovaMove *self)
     int64_t began_us = msk_now_us();
 
     self->may_be_arriving = false;
-    if (is_arriving(self)) {
+    if (msk_nova_move_may_be_migrating(self) && is_arriving(self)) {
         log_info(
             "Notification %s: instance %s waits, as Nova may still be live-migrating it to host %s",
             self->recovery->ref.notification_uuid, self->row->instance_uuid,
@@ -167,6 +195,7 @@ wait_for_arrival(MskNovaMove *self)
         }
         (void) msk_recovery_pause(self->recovery, MSK_SETTLE_US); /* its state is written last */
         self->changed_us = msk_now_us();
+        msk_nova_move_note_lock(self, false);
     }
     self->deadline_us += msk_now_us() - began_us;
     return msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : MSK_DONE;
@@ -441,6 +470,7 @@ evacuate(MskNovaMove *self, bool goes_first)
         self->changed_us = msk_now_us() + MSK_EVACUATION_SETTLE_US;
         outcome = msk_nova_move_pause(self, MSK_EVACUATION_SETTLE_US);
     }
+    self->requested_us = msk_now_us();
     self->has_place = goes_first && msk_limit_try(&self->evacuation->places);
     msk_nova_move_start_clock(self);
     while (outcome == MSK_DONE && !msk_move_has_ended(self->row)) {
@@ -519,6 +549,7 @@ msk_nova_move(MskEvacuation *evacuation, MskMove *move)
     }
     MskOutcome outcome = evacuate(&self, move->goes_first);
 
+    msk_nova_move_note_lock(&self, false);
     move->is_given_up = self.is_given_up;
     move->is_on_its_way = is_left_on_its_way(&self);
     move->is_settled = !move->is_on_its_way;

@@ -6,7 +6,11 @@
 #include "engine/core/recovery.h"
 
 #define MIN_INTERVAL_US INT64_C(100000)
-#define MAX_INTERVAL_US INT64_C(500000)
+#define MAX_INTERVAL_US INT64_C(3000000)
+/* An end is noticed a tenth of the evacuation's time late on average, or less. */
+#define POLLS_PER_AGE 5
+/* More evacuations than this share the cost of a poll, and end more often. */
+#define FEW_EVACUATIONS 8
 #define RETRY_US        INT64_C(400000)
 #define MAX_BACK_OFF_US INT64_C(30000000)
 /* Limits the share of time that Nova spends on these polls, unless it is very slow. */
@@ -20,7 +24,9 @@
 /* A thread that waits. */
 typedef struct {
     const MskEvacuationWait *wait;
+    bool is_listed; /* by the last poll */
     bool ended;
+    char *target; /* (nullable) */
 } Waiter;
 
 struct MskServerPoller {
@@ -70,32 +76,55 @@ oldest_check(const MskServerPoller *self)
     return oldest_us;
 }
 
-/* Polls become less frequent as the evacuations take longer. The lock is held. */
+/* Nova needs several times longer to carry an evacuation out than to accept it. */
+static int64_t
+find_interval(int64_t age_us, int64_t request_us, unsigned n)
+{
+    int64_t interval_us = MIN(MAX(age_us / POLLS_PER_AGE, 2 * request_us), MAX_INTERVAL_US);
+
+    return MAX(interval_us * FEW_EVACUATIONS / MAX(n, FEW_EVACUATIONS), MIN_INTERVAL_US);
+}
+
+/* The lock is held, and there is a waiter. */
 static int64_t
 next_poll(const MskServerPoller *self)
 {
-    int64_t interval_us =
-        CLAMP((msk_now_us() - oldest_check(self)) / 8, MIN_INTERVAL_US, MAX_INTERVAL_US);
+    const MskEvacuationWait *oldest = ((const Waiter *) self->waiters->pdata[0])->wait;
 
+    for (unsigned i = 1; i < self->waiters->len; i++) {
+        const Waiter *waiter = g_ptr_array_index(self->waiters, i);
+
+        oldest = waiter->wait->began_us < oldest->began_us ? waiter->wait : oldest;
+    }
+    int64_t interval_us =
+        find_interval(msk_now_us() - oldest->began_us, oldest->request_us, self->waiters->len);
     int64_t rest_us = MIN(BUSY_SHARE * self->answer_took_us, MAX_REST_US);
 
-    return MAX(self->next_us, self->answered_us + MAX(interval_us, rest_us));
+    return MAX(MAX(self->next_us, self->answered_us + rest_us),
+               MAX(self->answered_us, oldest->began_us) + interval_us);
 }
 
-/* @changed: the newest first. One that Nova has not begun to work on yet is not there. */
-static bool
-has_ended(const GPtrArray *changed, const MskEvacuationWait *wait)
+/* @changed: (nullable) the newest first. One that Nova has not begun to work on yet is not there.
+ */
+static void
+note_changes(Waiter *waiter, const GPtrArray *changed)
 {
-    for (unsigned i = 0; i < changed->len; i++) {
+    const MskEvacuationWait *wait = waiter->wait;
+
+    waiter->is_listed = false;
+    for (unsigned i = 0; changed != NULL && i < changed->len && !waiter->is_listed; i++) {
         const MskMigration *migration = g_ptr_array_index(changed, i);
 
         if (migration->id > wait->last_ended_id &&
             g_strcmp0(migration->instance_uuid, wait->uuid) == 0 &&
             g_strcmp0(migration->source_host, wait->source_host) == 0) {
-            return migration->state != MSK_MIGRATION_UNDER_WAY;
+            waiter->is_listed = true;
+            waiter->ended = migration->state != MSK_MIGRATION_UNDER_WAY;
+            /* A source that boots marks as "completed" what has not arrived. */
+            waiter->target =
+                g_str_equal(migration->status, "done") ? g_strdup(migration->dest_host) : NULL;
         }
     }
-    return false;
 }
 
 static void
@@ -127,32 +156,46 @@ poll(MskServerPoller *self, MskRecovery *recovery)
     } else {
         self->next_us = 0;
         self->n_failures = 0;
-        for (unsigned i = 0; i < self->waiters->len; i++) {
-            Waiter *waiter = g_ptr_array_index(self->waiters, i);
+    }
+    for (unsigned i = 0; i < self->waiters->len; i++) {
+        Waiter *waiter = g_ptr_array_index(self->waiters, i);
 
-            waiter->ended = waiter->ended || has_ended(changed, waiter->wait);
+        if (!waiter->ended) {
+            note_changes(waiter, changed);
         }
     }
     g_mutex_unlock(&self->lock);
 }
 
+static int64_t
+end_of_wait(const Waiter *waiter)
+{
+    const MskEvacuationWait *wait = waiter->wait;
+
+    return waiter->is_listed ? wait->until_us : MIN(wait->until_us, wait->unlisted_until_us);
+}
+
 bool
-msk_server_poller_wait(MskServerPoller *self, MskRecovery *recovery, const MskEvacuationWait *wait)
+msk_server_poller_wait(MskServerPoller *self, MskRecovery *recovery, const MskEvacuationWait *wait,
+                       char **ret_target)
 {
     Waiter waiter = {.wait = wait};
 
     g_mutex_lock(&self->lock);
     g_ptr_array_add(self->waiters, &waiter);
-    while (!waiter.ended && msk_now_us() < wait->until_us && !msk_recovery_is_stopped(recovery)) {
+    while (!waiter.ended && msk_now_us() < end_of_wait(&waiter) &&
+           !msk_recovery_is_stopped(recovery)) {
+        int64_t until_us = end_of_wait(&waiter);
+
         if (self->is_polling) {
             (void) msk_task_wait(&self->updated, &self->lock,
-                                 MIN(wait->until_us, msk_now_us() + RETRY_US));
+                                 MIN(until_us, msk_now_us() + RETRY_US));
             continue;
         }
         self->is_polling = true;
-        int64_t pause_us = MAX(MIN(next_poll(self), wait->until_us) - msk_now_us(), 0);
+        int64_t pause_us = MAX(MIN(next_poll(self), until_us) - msk_now_us(), 0);
         g_mutex_unlock(&self->lock);
-        if (msk_recovery_pause(recovery, pause_us) && msk_now_us() < wait->until_us) {
+        if (msk_recovery_pause(recovery, pause_us) && msk_now_us() < until_us) {
             poll(self, recovery);
         }
         g_mutex_lock(&self->lock);
@@ -161,5 +204,6 @@ msk_server_poller_wait(MskServerPoller *self, MskRecovery *recovery, const MskEv
     }
     (void) g_ptr_array_remove_fast(self->waiters, &waiter);
     g_mutex_unlock(&self->lock);
+    *ret_target = waiter.target;
     return waiter.ended;
 }

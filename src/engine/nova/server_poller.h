@@ -20,16 +20,19 @@ void msk_server_poller_free(MskServerPoller *self);
 typedef struct {
     const char *uuid;
     const char *source_host;
-    int64_t last_ended_id; /* that migration and those before it are older evacuations */
-    int64_t seen_us;       /* it had not ended then */
-    int64_t until_us;      /* the latest end of the wait */
+    int64_t last_ended_id;     /* that migration and those before it are older evacuations */
+    int64_t began_us;          /* when it was requested, or first seen */
+    int64_t request_us;        /* how long Nova took to accept it; or 0 */
+    int64_t seen_us;           /* it had not ended then */
+    int64_t until_us;          /* the latest end of the wait */
+    int64_t unlisted_until_us; /* the same while the polls fail, or do not show the evacuation */
 } MskEvacuationWait;
 
 /**
- * msk_server_poller_wait: waits until an evacuation has ended. How it ended is seen at the server.
- * Waits also while Nova is unreachable.
+ * msk_server_poller_wait: waits until an evacuation has ended.
+ * @ret_target: (out) (transfer full) (nullable) its new host, if Nova has completed it.
  *
  * Returns: whether it has ended. False also when the recovery was stopped.
  */
 bool msk_server_poller_wait(MskServerPoller *self, struct MskRecovery *recovery,
-                            const MskEvacuationWait *wait);
+                            const MskEvacuationWait *wait, char **ret_target);

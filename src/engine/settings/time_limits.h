@@ -139,8 +139,11 @@
 
 /* Between two polls of an operation in Nova or libvirt. */
 #define MSK_MOVE_POLL_US INT64_C(500000)
-/* A server is read this often even if Nova's list of migrations shows no change. */
+/* A server whose evacuation is slow is read this often, even if its migration shows no change. */
 #define MSK_EVACUATION_POLL_US MSK_SECONDS(10)
+/* Before that it is read after these times, by whether Nova's list of changes has the migration. */
+#define MSK_UNLISTED_EVACUATION_US MSK_SECONDS(20)
+#define MSK_LISTED_EVACUATION_US   MSK_SECONDS(60)
 /* An evacuation that got no answer shows in Nova's migrations within this time, if it was accepted.
  * A longer wait would delay each host whose engine was killed. */
 #define MSK_EVACUATION_SETTLE_US MSK_SECONDS(10)
