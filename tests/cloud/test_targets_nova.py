@@ -31,12 +31,12 @@ def fixture_current():
 
 
 @contextlib.contextmanager
-def doomed_host(nova, name, **free_mib) -> Iterator[list[str]]:
-    """A new host, while only those of `free_mib` are enabled, with that much memory. Yields a list
-    for its instances, which are removed afterwards."""
+def doomed_host(nova, name, sizes, **free_mib) -> Iterator[dict[str, str]]:
+    """A new host with instances of these sizes, while only the hosts of `free_mib` are enabled,
+    with that much memory. Yields the ids of the instances, which are removed afterwards."""
     others = [host for host, one in nova.services().items()
               if one["status"] == "enabled" and host not in free_mib]
-    made = [leave_room(nova, host, mib) for host, mib in free_mib.items()]
+    made = []
     try:
         nova.add_host(name)
         for host in others:
@@ -45,7 +45,10 @@ def doomed_host(nova, name, **free_mib) -> Iterator[list[str]]:
             nova.call("POST", "/flavors", {"flavor": {
                 "id": f"targets-{mib}", "name": f"targets-{mib}", "ram": mib, "vcpus": 1,
                 "disk": 1}})
-        yield made
+        for server, mib in sizes.items():
+            made.append(boot(nova, server, name, mib))
+        made += [leave_room(nova, host, mib) for host, mib in free_mib.items()]
+        yield dict(zip(sizes, made))
     finally:
         for host in others:
             nova.enable(host)
@@ -76,14 +79,13 @@ def place_of(nova, server):
 def test_the_large_instance_gets_its_only_host(current):
     """The scheduler would send the first small one to cmp1, which has the most free memory."""
     nova, doomed = current.nova, "targets-large"
-    with doomed_host(nova, doomed, cmp1=LARGE + SMALL // 2, cmp2=LARGE - SMALL) as made, \
+    with doomed_host(nova, doomed, {"db": LARGE, "web1": SMALL, "web2": SMALL},
+                     cmp1=LARGE + SMALL // 2, cmp2=LARGE - SMALL) as servers, \
             cloud_site(current, **ONE_ATTEMPT) as site:
-        servers = {name: boot(nova, name, doomed, mib)
-                   for name, mib in (("db", LARGE), ("web1", SMALL), ("web2", SMALL))}
-        made += servers.values()
         site.segment_of("auto", doomed, "cmp1", "cmp2")
         verdicts = what_if(site.services, doomed)[1]
         assert set(fates(verdicts).values()) == {("recovered", None)}
+        assert [verdicts[name]["target"] for name in servers] == ["cmp1", "cmp2", "cmp2"]
         fail(site, doomed)
         for name, server in servers.items():
             assert place_of(nova, server) == ("ACTIVE", verdicts[name]["target"]), name
@@ -95,9 +97,9 @@ def test_a_host_on_maintenance_is_avoided_after_a_refusal_too(current):
     nova, doomed = current.nova, "targets-maintenance"
     step = ("UPDATE inventories i JOIN resource_providers p ON p.id = i.resource_provider_id"
             " SET i.step_size = {} WHERE p.name = 'cmp2'")
-    with doomed_host(nova, doomed, cmp1=8 * LARGE, cmp2=4 * LARGE, cmp3=2 * LARGE) as made, \
-            cloud_site(current, **ONE_ATTEMPT) as site:
-        made.append(server := boot(nova, "web", doomed, SMALL))
+    with doomed_host(nova, doomed, {"web": SMALL}, cmp1=8 * LARGE, cmp2=4 * LARGE,
+                     cmp3=2 * LARGE) as servers, cloud_site(current, **ONE_ATTEMPT) as site:
+        server = servers["web"]
         site.segment_of("auto", doomed, "cmp1", "cmp2", "cmp3")
         site.services.manage("host", "maintenance", "cmp1", "on")
         nova.database.sql(step.format(7), "placement")
