@@ -48,7 +48,9 @@ export const COMMANDS = {
     "host return": {
         label: "Return to service", rule: "hosts:return", route: "hosts/{host}/return",
         effect: "The host takes instances again, and its failures are recovered. Start it first.",
-        fields: [{ key: "move_back", type: "checkbox", label: "Move its instances back" }] },
+        fields: [{ key: "move_back", type: "checkbox", label: "Move its instances back" },
+                 { key: "accept_storage", type: "checkbox",
+                   label: "A storage was removed or replaced on purpose" }] },
     "host power-on": {
         label: "Power on", rule: "hosts:power-on", route: "hosts/{host}/power-on",
         effect: "The engine powers this host on through its fence device.", hasPreview: true },

@@ -9,6 +9,7 @@ from masakari_c_client.api import Json, fill
 from masakari_c_client.route import Option, Show, as_text, flag
 
 DRY_RUN = flag("--dry-run", "Show what would be done, and change nothing")
+ACCEPT_STORAGE = flag("--accept-storage", "A storage was removed or replaced on purpose")
 SEGMENT = Option("--segment", "Only this segment, instead of all hosts")
 HOST = Option("--host", "Only on this host")
 FAILURE_ID = Option("--failure-id", "Refuse unless this, from `ha host show`, is still the host's"
@@ -143,13 +144,29 @@ class HostDrain(Planned):
 class HostReturn(Planned):
     """Take a host back into service"""
     route = "hosts/{host}/return"
-    options = (flag("--move-back", "Also bring its instances back"), DRY_RUN)
+    options = (flag("--move-back", "Also bring its instances back"), ACCEPT_STORAGE, DRY_RUN)
 
 
 class HostPowerOn(Planned):
     """Power a host on with its fence device"""
     route = "hosts/{host}/power-on"
     options = (DRY_RUN,)
+
+
+class RebootBegin(Post):
+    """Begin or continue the turn of a host in a rolling reboot, if its segment is healthy"""
+    route = "hosts/{host}/reboot/begin"
+
+
+class RebootEnd(Planned):
+    """Take a rebooted host back, and move its instances back"""
+    route = "hosts/{host}/reboot/end"
+    options = (ACCEPT_STORAGE,)
+
+
+class RebootForget(Post):
+    """End a rolling reboot for a host, so that the next one begins anew"""
+    route = "hosts/{host}/reboot/forget"
 
 
 class InstanceRetry(Post):

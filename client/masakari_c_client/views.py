@@ -123,6 +123,13 @@ class Pauses(List):
     columns = ("segment", "user", "since", "until", "reason")
 
 
+class Reboots(List):
+    """Show how far a rolling reboot has got"""
+    route = member = "reboots"
+    options = (SEGMENT,)
+    columns = ("host", "stage", "since", "user")
+
+
 class WorkList(List):
     """List planned work, such as drains"""
     route = member = "work"

@@ -110,6 +110,7 @@ const MskPolicyDefault msk_policy_rules[] = {
     OWN("notifications:get", READER, "List what the monitors have posted.", "GET",
         "/notifications"),
     OWN("pauses:get", READER, "List the pauses of the recovery.", "GET", "/pauses"),
+    OWN("reboots:get", READER, "Show how far a rolling reboot has got.", "GET", "/reboots"),
     OWN("work:get", READER, "Show drains and other planned work.", "GET", "/work"),
 
     OWN("recovery:pause", OPERATOR, "Pause the recovery of hosts.", "POST", "/recovery/pause"),
@@ -132,6 +133,7 @@ const MskPolicyDefault msk_policy_rules[] = {
     OWN("hosts:return", OPERATOR, "Take a host back into service.", "POST", "/hosts/{name}/return"),
     OWN("hosts:power-on", OPERATOR, "Switch a host on through its fence devices.", "POST",
         "/hosts/{name}/power-on"),
+    OWN("hosts:reboot", OPERATOR, "Begin, end or forget the turn of a host in a rolling reboot.", "POST", "/hosts/{name}/reboot/begin"),
     OWN("instances:give-up", OPERATOR, "Stop waiting to bring an instance back.", "POST",
         "/instances/{uuid}/give-up"),
     OWN("instances:start", OPERATOR, "Start an instance on a plain KVM host.", "POST",

@@ -26,6 +26,8 @@
     {                                                                                              \
         "--reason TEXT", "Why you do this; it is stored with the event"                            \
     }
+#define ACCEPT_STORAGE {"--accept-storage", "A storage of the host was removed or replaced on purpose"}
+#define TIMEOUT {"--timeout DURATION", "Try again for this time, such as 30m, before giving up"}
 #define JSON                                                                                       \
     {                                                                                              \
         "--json", "Print the result as JSON"                                                       \
@@ -127,6 +129,7 @@ static const MskCommand commands[] = {
      .arguments = {"HOST"},
      .options = {{"--move-back", "Live-migrate the instances back that a drain or an evacuation "
                                  "took from it, and start those that a drain stopped"},
+                 ACCEPT_STORAGE,
                  DRY_RUN,
                  NO_WAIT,
                  REASON,
@@ -140,6 +143,28 @@ static const MskCommand commands[] = {
      .summary = "Switch a host on through its fence devices",
      .help = "If the host is being evacuated, this waits until that has ended.",
      .example = "cmp3",
+     .run = msk_manage_operate},
+
+    {.name = "reboot begin",
+     .arguments = {"HOST"},
+     .options = {TIMEOUT, REASON, JSON},
+     .summary = "Begin or continue the turn of a host in a rolling reboot",
+     .help = "It fails unless the segment is healthy, and otherwise names the next step. Run it "
+             "before the drain, and again before the reboot.",
+     .example = "cmp3 --timeout 30m",
+     .run = msk_manage_operate},
+    {.name = "reboot end",
+     .arguments = {"HOST"},
+     .options = {TIMEOUT, ACCEPT_STORAGE, NO_WAIT, REASON, JSON},
+     .summary = "Take a rebooted host back, and move its instances back",
+     .help = "A compute service that an operator has disabled stays so.",
+     .example = "cmp3 --timeout 30m",
+     .run = msk_manage_operate},
+    {.name = "reboot forget",
+     .arguments = {"HOST..."},
+     .options = {REASON, JSON},
+     .summary = "End a rolling reboot, so that the next one begins anew",
+     .example = "cmp1 cmp2 cmp3",
      .run = msk_manage_operate},
 
     {.name = "recovery pause",

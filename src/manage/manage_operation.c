@@ -5,8 +5,10 @@
 
 #include "manage/commands.h"
 
+#include "base/datetime.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/task.h"
 #include "base/text.h"
 #include "operate/commands/operation.h"
 
@@ -14,6 +16,8 @@
 
 #define POLL_US        50000u
 #define OUTAGE_POLL_US 2000000u
+#define FIRST_RETRY_US G_TIME_SPAN_SECOND
+#define LONGEST_RETRY_US (15 * G_TIME_SPAN_SECOND)
 
 /* ---- the arguments ----------------------------------------------------------------------- */
 
@@ -201,13 +205,51 @@ open_operation(MskCommandCall *call, MskOperation *op, GError **error)
     return call->events != NULL;
 }
 
+/* --timeout repeats a command that does not apply yet, also through an outage of the database. */
+static bool
+run_until_timeout(MskCommandCall *call, MskOperation *op, json_t *arguments, GError **error)
+{
+    const char *timeout = msk_command_option(call, "--timeout", NULL);
+    bool asks = has_option(call->command, "--yes") && !msk_command_flag(call, "--yes");
+    int64_t limit_us = 0;
+    int64_t began_us = msk_now_us();
+    g_autofree char *said = NULL;
+
+    if (timeout != NULL && !msk_duration_parse(timeout, &limit_us)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "--timeout '%s' is not a duration; write a number and a unit, such as 90s, 30m "
+                    "or 2h",
+                    timeout);
+        return false;
+    }
+    for (;; msk_operation_clear(op)) {
+        g_autoptr(GError) refusal = NULL;
+
+        if ((call->events != NULL || open_operation(call, op, &refusal)) && (!asks || ask(op, arguments, &refusal)) && msk_operation_run(op, &refusal)) {
+            return true;
+        }
+        int64_t waited_us = msk_now_us() - began_us;
+
+        if (waited_us >= limit_us || !(g_error_matches(refusal, MSK_ERROR, MSK_ERROR_CONFLICT) ||
+                                       g_error_matches(refusal, MSK_ERROR, MSK_ERROR_UNAVAILABLE))) {
+            g_propagate_error(error, g_steal_pointer(&refusal));
+            return false;
+        }
+        if (g_strcmp0(said, refusal->message) != 0) {
+            msk_operation_say(op, "Waiting: %s", refusal->message);
+            g_free(said);
+            said = g_strdup(refusal->message);
+        }
+        g_usleep((gulong) CLAMP(waited_us / 10, FIRST_RETRY_US, LONGEST_RETRY_US));
+    }
+}
+
 bool
 msk_manage_operate(MskCommandCall *call, GError **error)
 {
     json_auto_t *arguments = read_arguments(call);
     g_autoptr(GError) unwritten = NULL;
     bool is_json = msk_command_flag(call, "--json");
-    bool asks = has_option(call->command, "--yes") && !msk_command_flag(call, "--yes");
     g_auto(MskOperation) op = {.command = call->command->name,
                                .arguments = arguments,
                                .actor = msk_manage_actor(call),
@@ -215,9 +257,8 @@ msk_manage_operate(MskCommandCall *call, GError **error)
                                .may_query = true,
                                .on_message = is_json ? NULL : print_message,
                                .data = &unwritten};
-    bool is_done = open_operation(call, &op, error) && (!asks || ask(&op, arguments, error)) &&
-                   msk_operation_run(&op, error) &&
-                   (op.work == NULL || op.result == MSK_OPERATION_DRY_RUN ||
+    bool is_done = run_until_timeout(call, &op, arguments, error) &&
+(op.work == NULL || op.result == MSK_OPERATION_DRY_RUN ||
                     msk_command_flag(call, "--no-wait") || follow(&op, &unwritten, error));
 
     if (!is_done && is_json) {

@@ -50,6 +50,7 @@ const MskRestRoute msk_rest_view_routes[] = {
     VIEW("hosts/{name}", "hosts", msk_view_one_host, {"live"}, .in_path = "host"),
     VIEW("segments", "segments", msk_view_segments, {"host", "segment"}, .list = "segments"),
     VIEW("pauses", "pauses", msk_view_pauses, {"segment"}, .list = "pauses"),
+    VIEW("reboots", "reboots", msk_view_reboots, {"segment"}, .list = "reboots"),
     VIEW("work", "work", msk_view_work_list, {"host", "all"}, .list = "work"),
     VIEW("work/{id}", "work", msk_view_work, .in_path = "work"),
 

@@ -72,7 +72,7 @@ def test_each_variable_of_the_python_role_works_or_is_named():
 
 def test_each_variable_that_the_role_reads_has_a_description():
     role, read = ROOT / "deploy/os_masakari", set()
-    # A playbook with variables of its own, which the page "Planned work" describes.
+    # A playbook with variables of its own, which the page "Rolling reboot" describes.
     for path in {*role.glob("*/*.yml"), *role.glob("templates/*")} - {
             role / "examples/rolling-reboot.yml"}:
         text = path.read_text(encoding="utf-8")

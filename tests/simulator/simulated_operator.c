@@ -172,7 +172,8 @@ drain(const MskOperator *who, const MskHostRecord *status, GError **error)
 static bool
 move_back(const MskOperator *who, const MskHostRecord *status, GError **error)
 {
-    return (msk_host_is_in_use(who, status) || msk_return_host(who, status, error)) &&
+    return (msk_host_is_in_use(who, status) ? msk_await_readiness(who, status, error)
+                                            : msk_return_host(who, status, error)) &&
            order(who, status, MSK_WORK_MOVE_BACK, error);
 }
 

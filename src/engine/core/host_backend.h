@@ -38,6 +38,7 @@ typedef struct {
     const MskHostRecord *status;
     const MskJob *job;
     bool by_operator; /* undo whatever keeps the host out of use, not only the engine's changes */
+    bool keeps_disabled; /* except that an operator has disabled its compute service */
 } MskRestoreRequest;
 
 typedef struct MskHostBackend {

@@ -12,6 +12,7 @@
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"
 #include "engine/host/next_step.h"
+#include "engine/host/readiness.h"
 #include "engine/host/silence.h"
 #include "engine/host/storage_step.h"
 #include "engine/settings/time_limits.h"
@@ -728,7 +729,8 @@ static bool
 restore(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
     const MskJob job = {.context = self->context};
-    const MskRestoreRequest request = {.status = status, .job = &job, .by_operator = true};
+    const MskRestoreRequest request = {
+        .status = status, .job = &job, .by_operator = true, .keeps_disabled = self->keeps_disabled};
     int64_t deadline_us = msk_now_us() + MSK_RESTORE_US;
     g_autofree char *said = NULL;
 
@@ -815,6 +817,50 @@ check_storage(const MskOperator *self, const MskHostRecord *status, bool *ret_ha
                    status->storage.problem));
 }
 
+/* @since_us: when the command began. @ret_has_accepted: (out) whether a changed storage was. */
+static bool
+await_readiness(const MskOperator *self, const MskHostRecord *status, int64_t since_us,
+                bool *ret_has_accepted, GError **error)
+{
+    MskStore *store = self->context->store;
+    int64_t deadline_us = msk_now_us() + MSK_RESTORE_US;
+
+    for (MskReadyState said = MSK_READY;; sleep_for(MSK_GATE_POLL_US)) {
+        g_auto(MskReadiness) found = {0};
+
+        if (!msk_read_readiness(store, status, msk_now_us() - since_us, &found, error)) {
+            return false;
+        }
+        if (found.state == MSK_READY) {
+            return true;
+        }
+        if (found.state == MSK_STORAGE_CHANGED || msk_now_us() > deadline_us) {
+            if (found.state == MSK_AWAITS_MONITOR || !self->accepts_storage) {
+                return refuse(status, error, "is not ready for instances: %s", found.reason);
+            }
+            *ret_has_accepted = true;
+            say(self, status, "its storages are accepted as they are now");
+            return msk_store_storage_accept(store, status->host->uuid, found.boot_at, error) ==
+                   MSK_STORE_DONE;
+        }
+        if (found.state != said) {
+            said = found.state;
+            say(self, status,
+                said == MSK_AWAITS_MONITOR ? "waiting for its monitors to check in"
+                                           : "waiting for the probes of its storages");
+        }
+    }
+}
+
+bool
+msk_await_readiness(const MskOperator *self, const MskHostRecord *status, GError **error)
+{
+    bool has_accepted = false;
+
+    return await_readiness(self, status, msk_now_us(), &has_accepted, error) &&
+           (!has_accepted || store(status->host, store_command, &(Command){.who = self}, error));
+}
+
 bool
 msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
@@ -825,11 +871,14 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
                            status->wish.maintenance ? status->since : (MskRecordTime){0},
                        .is_forced_down = life.is_forced_down || is_closed(self, status)};
     bool has_outage_ended = false;
+    bool has_accepted = false;
 
-    /* Of a host that is in service, an outage may be all that there is to end. */
+    /* Of a host that is in service, its storages may be all that there is to settle. */
     if (!status->attempts.is_claimed && !can_return(status, &command, NULL)) {
-        return check_storage(self, status, &has_outage_ended, error) &&
-               (has_outage_ended
+        return (!self->accepts_storage ||
+                await_readiness(self, status, since_us, &has_accepted, error)) &&
+               check_storage(self, status, &has_outage_ended, error) &&
+               (has_outage_ended || has_accepted
                     ? store(status->host, store_command, &command, error)
                     : check_no_drain(self, status, error) && can_return(status, &command, error));
     }
@@ -847,7 +896,10 @@ msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **e
                                                                          : life.reason,
                       self->context->host_backend->has_services ? " and its nova-compute" : "");
     }
-    if (!check_storage(self, status, &has_outage_ended, error) ||
+    /* The blocklist explains a storage that is missing, so its refusal comes first. */
+    if ((status->storage.blocked_at.us == 0 &&
+         !await_readiness(self, status, since_us, &has_accepted, error)) ||
+        !check_storage(self, status, &has_outage_ended, error) ||
         !store(status->host, store_sign_of_life, &command, error)) {
         return false;
     }

@@ -26,6 +26,9 @@ typedef struct {
     const char *command;
     /* (nullable) The failure that a confirmation or a release is for; see msk_host_failure_id(). */
     const char *failure_id;
+    /* Of a return. */
+    bool accepts_storage; /* a storage of the host was removed or replaced on purpose */
+    bool keeps_disabled;  /* a compute service that an operator has disabled */
 } MskOperator;
 
 /**
@@ -65,6 +68,10 @@ bool msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *reco
 
 /** msk_host_is_in_use: whether msk_return_host() has nothing to do. */
 bool msk_host_is_in_use(const MskOperator *self, const MskHostRecord *status);
+
+/** msk_await_readiness: waits up to 30 s for the conditions of engine/host/readiness.h, as the
+ *  following does. For a host that is in use, and is to get instances back. */
+bool msk_await_readiness(const MskOperator *self, const MskHostRecord *status, GError **error);
 
 /** msk_return_host: takes all steps that bring a living host back into service. */
 bool msk_return_host(const MskOperator *self, const MskHostRecord *status, GError **error);

@@ -9,6 +9,7 @@
 #include "engine/core/records.h"
 #include "engine/failure/host_fencing.h"
 #include "engine/host/next_step.h"
+#include "engine/host/readiness.h"
 #include "engine/host/silence.h"
 #include "engine/instance/instance_backend.h"
 #include "engine/planned/work_commands.h"
@@ -151,6 +152,23 @@ restore(const Watch *self)
     }
 }
 
+static void
+restore_if_ready(const Watch *self)
+{
+    g_auto(MskReadiness) found = {0};
+
+    if (!msk_read_readiness(self->job->context->store, self->record, -1, &found, NULL)) {
+        return; /* the engine logs that the database does not answer */
+    }
+    /* An outage or the blocklist is the better reason, and restore() waits for those. */
+    if (found.state == MSK_READY || msk_host_is_no_target(self->record)) {
+        restore(self);
+    } else {
+        note_wait(self, found.state == MSK_STORAGE_CHANGED ? MSK_LOG_WARNING : MSK_LOG_INFO,
+                  g_steal_pointer(&found.reason), (MskWallTime){0});
+    }
+}
+
 /* The more often a host has failed, the longer it has to live first. */
 static void
 return_automatically(const Watch *self, MskRecordTime heard_at)
@@ -184,7 +202,7 @@ return_automatically(const Watch *self, MskRecordTime heard_at)
                             needed_us / G_USEC_PER_SEC),
             msk_to_wall(due, record->ahead_us));
     } else {
-        restore(self);
+        restore_if_ready(self);
     }
 }
 

@@ -66,6 +66,9 @@ bool msk_operate_recovery_retry(MskOperation *op, GError **error);
 bool msk_operate_recovery_cancel(MskOperation *op, GError **error);
 
 /* work_commands.c */
+/** msk_operation_move_back: orders it, unless nothing has to move. */
+bool msk_operation_move_back(MskOperation *op, const MskOperator *who, const MskHost *host,
+                             GError **error);
 bool msk_operate_host_drain(MskOperation *op, GError **error);
 bool msk_operate_host_return(MskOperation *op, GError **error);
 bool msk_operate_host_power_on(MskOperation *op, GError **error);
@@ -74,6 +77,11 @@ bool msk_operate_instance_start(MskOperation *op, GError **error);
 bool msk_operate_instance_stop(MskOperation *op, GError **error);
 bool msk_operate_work_follow(MskOperation *op, GError **error);
 bool msk_operate_work_cancel(MskOperation *op, GError **error);
+
+/* reboot_commands.c */
+bool msk_operate_reboot_begin(MskOperation *op, GError **error);
+bool msk_operate_reboot_end(MskOperation *op, GError **error);
+bool msk_operate_reboot_forget(MskOperation *op, GError **error);
 
 /* finding_commands.c */
 bool msk_operate_finding_acknowledge(MskOperation *op, GError **error);

@@ -26,6 +26,9 @@ static const struct {
     {"host drain", msk_operate_host_drain},
     {"host return", msk_operate_host_return},
     {"host power-on", msk_operate_host_power_on},
+    {"reboot begin", msk_operate_reboot_begin},
+    {"reboot end", msk_operate_reboot_end},
+    {"reboot forget", msk_operate_reboot_forget},
     {"recovery pause", msk_operate_recovery_pause},
     {"recovery resume", msk_operate_recovery_resume},
     {"recovery release", msk_operate_recovery_release},
@@ -54,6 +57,7 @@ void
 msk_operation_clear(MskOperation *self)
 {
     self->result = MSK_OPERATION_DONE;
+    self->next = NULL;
     g_clear_pointer(&self->messages, json_decref);
     g_clear_pointer(&self->warning, g_free);
     g_clear_pointer(&self->work, msk_work_free);
@@ -120,12 +124,12 @@ msk_operation_answer(const MskOperation *self)
             ? stored
             : self->work;
 
-    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o?, s:s?}", "command",
+    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o?, s:s?, s:s*}", "command",
                      msk_json_text(self->command), "result", results[self->result], "request_id",
                      msk_json_text(self->actor.request_id), "messages",
                      self->messages != NULL ? json_deep_copy(self->messages) : json_array(),
                      "warning", msk_json_text(self->warning), "work",
-                     work != NULL ? msk_view_work_json(work) : NULL, "follow", follow);
+                     work != NULL ? msk_view_work_json(work) : NULL, "follow", follow, "next", self->next);
 }
 
 static char *G_GNUC_PRINTF(1, 0) format_line(const char *format, va_list arguments)
@@ -255,7 +259,8 @@ operator_in(MskOperation *self, const MskRecoveryContext *context)
                          .say = say_line,
                          .say_data = self,
                          .command = self->words,
-                         .failure_id = msk_operation_text(self, "failure_id", NULL)};
+                         .failure_id = msk_operation_text(self, "failure_id", NULL),
+                         .accepts_storage = msk_operation_flag(self, "accept_storage")};
 }
 
 MskOperator

@@ -50,6 +50,7 @@ typedef struct {
     json_t *messages; /* (nullable) printable lines; they also explain a refusal */
     char *warning;    /* (nullable) the consequences of a dangerous command */
     MskWork *work;    /* (nullable) as it was when the command ran */
+    const char *next; /* (static) (nullable) the caller's next step in a rolling reboot */
 
     /* Its own. */
     char *words;

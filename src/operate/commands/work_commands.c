@@ -124,6 +124,13 @@ msk_operate_host_drain(MskOperation *op, GError **error)
            order_for_host(op, &who, MSK_WORK_DRAIN, status->host, error);
 }
 
+bool
+msk_operation_move_back(MskOperation *op, const MskOperator *who, const MskHost *host,
+                        GError **error)
+{
+    return order_for_host(op, who, MSK_WORK_MOVE_BACK, host, error);
+}
+
 /* A move back can be repeated, or added to a return that has been made without it. */
 static bool
 move_back_later(MskOperation *op, const MskOperator *who, const MskHost *host, GError **error)
@@ -154,7 +161,7 @@ msk_operate_host_return(MskOperation *op, GError **error)
     }
     const MskHost *host = status->host;
 
-    msk_operation_words(op, MSK_WORDS(host->name));
+    msk_operation_words(op, MSK_WORDS(host->name, msk_operation_flag(op, "accept_storage") ? "--accept-storage" : NULL));
     if (!msk_operation_open_backend(op, &who, error)) {
         return false;
     }
@@ -162,7 +169,8 @@ msk_operate_host_return(MskOperation *op, GError **error)
     bool is_in_use = (moves_back || is_dry_run) && msk_host_is_in_use(&who, status);
 
     if (is_in_use && moves_back) {
-        return move_back_later(op, &who, host, error);
+        return (is_dry_run || msk_await_readiness(&who, status, error)) &&
+ move_back_later(op, &who, host, error);
     }
     if (is_in_use) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -173,7 +181,7 @@ msk_operate_host_return(MskOperation *op, GError **error)
         return false;
     }
     msk_operation_say(op, "Host %s %s.", host->name,
-                      is_dry_run ? "would be taken back, if it is alive and has no recovery"
+                      is_dry_run ? "would be taken back, if it is alive and has no recovery, and once its monitors check in and it reaches its storages"
                                  : "is back in service");
     return !moves_back || order_for_host(op, &who, MSK_WORK_MOVE_BACK, host, error);
 }

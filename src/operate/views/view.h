@@ -68,6 +68,7 @@ json_t *msk_view_hosts(const MskViewQuery *query, GError **error);
 json_t *msk_view_one_host(const MskViewQuery *query, GError **error);
 json_t *msk_view_segments(const MskViewQuery *query, GError **error);
 json_t *msk_view_pauses(const MskViewQuery *query, GError **error);
+json_t *msk_view_reboots(const MskViewQuery *query, GError **error);
 json_t *msk_view_work_list(const MskViewQuery *query, GError **error);
 /** msk_view_work: one, with the times of its steps. @error: also %MSK_ERROR_NOT_FOUND */
 json_t *msk_view_work(const MskViewQuery *query, GError **error);

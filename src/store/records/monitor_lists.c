@@ -126,21 +126,32 @@ complete_sender(MskSender *self, GHashTable *by_label, MskRecordTime now)
     }
 }
 
+#define SELECT_SENDERS(where)                                                                      \
+    MSK_SELECT_SENDER ", h.uuid, h.name, m.check_in" MSK_FROM_SENDERS                              \
+                      " LEFT JOIN hosts h ON h.uuid = m.host_uuid AND h.deleted = 0 WHERE " where  \
+                      " ORDER BY m.hostname, m.kind, m.machine"
+
+typedef struct {
+    const char *host_uuid; /* (nullable) NULL for all */
+    MskSenders found;
+} SendersQuery;
+
 static MskStoreResult
 senders_work(MskDb *db, void *data, GError **error)
 {
-    MskSenders *self = data;
+    SendersQuery *query = data;
+    MskSenders *self = &query->found;
     MskRecordClock clock;
 
     msk_senders_clear(self);
-    self->senders = msk_rows_read(
-        db,
-        MSK_SELECT_SENDER
-        ", h.uuid, h.name, m.check_in" MSK_FROM_SENDERS
-        " LEFT JOIN hosts h ON h.uuid = m.host_uuid AND h.deleted = 0 WHERE s.interval_s > 0 OR "
-        "m.kind = 'api' OR (h.uuid IS NOT NULL AND m.is_foreign = 0) ORDER BY m.hostname, m.kind, "
-        "m.machine",
-        MSK_DB_NO_ARGS, read_sender, free_sender, error);
+    self->senders =
+        query->host_uuid != NULL
+            ? msk_rows_read(db, SELECT_SENDERS("m.host_uuid = ? AND m.is_foreign = 0"),
+                            MSK_DB_ARGS(MSK_DB_T(query->host_uuid)), read_sender, free_sender, error)
+            : msk_rows_read(db,
+                            SELECT_SENDERS("s.interval_s > 0 OR m.kind = 'api' OR (h.uuid IS NOT "
+                                           "NULL AND m.is_foreign = 0)"),
+                            MSK_DB_NO_ARGS, read_sender, free_sender, error);
     g_autoptr(GHashTable) by_label = self->senders != NULL ? read_hosts_by_label(db, error) : NULL;
 
     if (by_label == NULL || !msk_record_clock_read(db, &clock, error)) {
@@ -154,18 +165,30 @@ senders_work(MskDb *db, void *data, GError **error)
     return MSK_STORE_DONE;
 }
 
+static MskStoreResult
+read_senders(MskStore *self, const char *host_uuid, MskSenders *ret, GError **error)
+{
+    SendersQuery query = {.host_uuid = host_uuid};
+    MskStoreResult result = msk_store_look(self, senders_work, &query, error);
+
+    if (result == MSK_STORE_DONE) {
+        *ret = query.found;
+    } else {
+        msk_senders_clear(&query.found);
+    }
+    return result;
+}
+
 MskStoreResult
 msk_store_senders(MskStore *self, MskSenders *ret, GError **error)
 {
-    MskSenders found = {0};
-    MskStoreResult result = msk_store_look(self, senders_work, &found, error);
+    return read_senders(self, NULL, ret, error);
+}
 
-    if (result == MSK_STORE_DONE) {
-        *ret = found;
-    } else {
-        msk_senders_clear(&found);
-    }
-    return result;
+MskStoreResult
+msk_store_host_senders(MskStore *self, const char *host_uuid, MskSenders *ret, GError **error)
+{
+    return read_senders(self, host_uuid, ret, error);
 }
 
 /* ---- one host ---------------------------------------------------------------------------- */

@@ -113,6 +113,10 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskSenders, msk_senders_clear)
 MskStoreResult msk_store_senders(MskStore *self, MskSenders *ret,
                                  GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+/** msk_store_host_senders: the same for the monitors of one host, without foreign ones. */
+MskStoreResult msk_store_host_senders(MskStore *self, const char *host_uuid, MskSenders *ret,
+                                      GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 /* ---- one host ---------------------------------------------------------------------------- */
 
 /* What the check-ins say of the life of one host. Those of another machine that uses the host's

@@ -359,3 +359,18 @@ msk_storage_report_follow(MskStorageReport *self, const MskStorageReport *last)
                        (run_on & (UINT32_C(1) << i)) != 0);
     }
 }
+
+void
+msk_storage_report_accept(MskStorageReport *self)
+{
+    for (unsigned i = 0; i < self->storages->len; i++) {
+        MskStorage *storage = &g_array_index(self->storages, MskStorage, i);
+
+        if (storage->health == MSK_STORAGE_OK) {
+            remember(storage, storage->identity, storage->source);
+        } else if (storage->known == MSK_STORAGE_OK) {
+            storage->known = MSK_STORAGE_UNKNOWN;
+            remember(storage, NULL, NULL);
+        }
+    }
+}

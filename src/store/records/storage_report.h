@@ -108,6 +108,9 @@ MskStorageReport *msk_storage_report_parse(const json_t *storages, const json_t 
 /** msk_storage_report_follow: sets what the store adds. @last: (nullable) of the same host. */
 void msk_storage_report_follow(MskStorageReport *self, const MskStorageReport *last);
 
+/** msk_storage_report_accept: from now on its host is expected to have what it has now. */
+void msk_storage_report_accept(MskStorageReport *self);
+
 /* These return NULL if there is none. @self: (nullable) */
 const MskStorage *msk_storage_report_find(const MskStorageReport *self, const char *name);
 const MskStorageUser *msk_storage_report_user(const MskStorageReport *self, const char *uuid);

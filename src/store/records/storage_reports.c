@@ -549,3 +549,48 @@ msk_store_storage_report_forget(MskStore *self, const char *host_uuid, GError **
     msk_record_changed_clear(&forget.changed);
     return result;
 }
+
+/* ---- a change on purpose ----------------------------------------------------------------- */
+
+typedef struct {
+    const char *host_uuid;
+    MskRecordTime since;
+} Acceptance;
+
+static MskStoreResult
+accept_work(MskDb *db, void *data, GError **error)
+{
+    const Acceptance *self = data;
+    g_autoptr(MskStorageReport) last = NULL;
+
+    if (!read_one(db, self->host_uuid, &last, error)) {
+        return MSK_STORE_FAILED;
+    }
+    if (last == NULL) {
+        return MSK_STORE_DONE;
+    }
+    if (msk_is_later(self->since, last->reported_at) && find_lost(last) == 0) {
+        return msk_db_run(db, "DELETE FROM masakari_c_storage_reports WHERE host_uuid = ?",
+                          MSK_DB_ARGS(MSK_DB_T(self->host_uuid)), NULL, error)
+                   ? MSK_STORE_DONE
+                   : MSK_STORE_FAILED;
+    }
+    msk_storage_report_accept(last);
+    json_auto_t *storages = msk_storage_report_storages(last);
+    g_autofree char *text = json_dumps(storages, JSON_COMPACT);
+
+    return msk_db_run(db,
+                      "UPDATE masakari_c_storage_reports SET reported_at = ?, storages = ? WHERE "
+                      "host_uuid = ?",
+                      MSK_DB_ARGS(MSK_DB_I(last->reported_at.us), MSK_DB_T(text),
+                                  MSK_DB_T(self->host_uuid)),
+                      NULL, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_storage_accept(MskStore *self, const char *host_uuid, MskRecordTime since, GError **error)
+{
+    return msk_store_write(self, accept_work, &(Acceptance){host_uuid, since}, error);
+}

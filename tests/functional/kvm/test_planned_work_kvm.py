@@ -1,20 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Planned work on plain KVM hosts, with real libvirt and guests that write all the time."""
 import json
-import os
-import subprocess
 import time
 
 import pytest
 
 from functional.commands.test_manage_inventory import done, manage
-from kit.host import ROOT, wait_until
+from kit.host import wait_until
 from kit.kvm.kvm_hosts import KvmHosts
 from kit.kvm.placements import guest_known
 from kit.kvm.witness import NOVA_PROGRAM
-from kit.services import program
-
-PLAYBOOK = ROOT / "deploy" / "os_masakari" / "examples" / "rolling-reboot.yml"
+from kit.product.rolling_reboot import rolling_reboot
 
 
 def refusal(site, line):
@@ -97,7 +93,10 @@ def test_a_host_dies_during_a_migration(victim, survivor):
 
 @pytest.mark.full
 def test_a_rolling_reboot(tmp_path):
-    """The playbook's reboot asks this test for it, through a file."""
+    def reboot(host):
+        site.crash(host)
+        site.boot(host, uptime_s=10)
+
     with KvmHosts(nfs=True) as site:
         site.engine()
         homes = {"a": "h1", "b": "h1", "c": "h2", "d": "h3"}
@@ -105,35 +104,8 @@ def test_a_rolling_reboot(tmp_path):
             site.guest(host, name)
         site.hosts["h1"].virsh("autostart", "a")
         writers = [disk.wait_writer() for disk in site.disks]
-        asked = tmp_path / "reboot"
-        (tmp_path / "tasks.yml").write_text(json.dumps([
-            {"copy": {"dest": str(asked), "content": "{{ inventory_hostname }}"}},
-            {"wait_for": {"path": str(asked), "state": "absent"}}]))
-        for name, line in {
-                "bin/systemctl": f"echo 'ExecStart={{ path={tmp_path}/masakari-engine ; pid=0 }}'",
-                "masakari-manage": f"exec {program('masakari-manage')} \"$@\""
-                                   f" --config-file {site.services.config_file()}"}.items():
-            (tmp_path / name).parent.mkdir(exist_ok=True)
-            (tmp_path / name).write_text(f"#!/bin/sh\n{line}\n")
-            (tmp_path / name).chmod(0o755)
-        variables = {
-            "masakari_reboot_hosts": "all", "masakari_reboot_control_host": "h1",
-            "masakari_reboot_tasks": str(tmp_path / "tasks.yml"), "masakari_reboot_become": False,
-            "ansible_python_interpreter": "/usr/bin/python3"}
-        rebooted = []
-        with open(tmp_path / "log", "w", encoding="utf-8") as log, subprocess.Popen(
-                ["ansible-playbook", "-i", "h1,h2,h3", "-c", "local", "-e", json.dumps(variables),
-                 PLAYBOOK], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                env={**os.environ, "LC_ALL": "C.UTF-8", "HOME": str(tmp_path),
-                     "PATH": f"{tmp_path}/bin:{os.environ['PATH']}"}) as ansible:
-            while wait_until(lambda: asked.exists() or ansible.poll() is not None, 300,
-                             "the playbook") and asked.exists():
-                rebooted.append(asked.read_text())
-                site.crash(rebooted[-1])
-                site.boot(rebooted[-1], uptime_s=10)
-                asked.unlink()
-        assert ansible.returncode == 0, (tmp_path / "log").read_text()
-        assert rebooted == ["h1", "h2", "h3"]
+        run = rolling_reboot(site.services, tmp_path, ["h1", "h2", "h3"], reboot)
+        assert (run.status, run.rebooted) == (0, ["h1", "h2", "h3"]), run.log
         assert {name: site.where(name) for name in homes} == {
             name: {host: "running"} for name, host in homes.items()}
         counts = [disk.count() for disk in site.disks]

@@ -92,6 +92,7 @@ def test_each_view_answers_as_described(site):
     ("hosts --stored cmp2 cmp3", "hosts?host=cmp2&host=cmp3"),
     ("segments", "segments"),
     ("pauses", "pauses"),
+    ("reboots", "reboots"),
     ("work --host cmp4", "work?host=cmp4"),
     ("instances --unprotected", "instances?unprotected=true"),
     ("what-if cmp1 --ignore-lapses", "what-if?host=cmp1&ignore_lapses=true"),
