@@ -26,8 +26,14 @@
     {                                                                                              \
         "--reason TEXT", "Why you do this; it is stored with the event"                            \
     }
-#define ACCEPT_STORAGE {"--accept-storage", "A storage of the host was removed or replaced on purpose"}
-#define TIMEOUT {"--timeout DURATION", "Try again for this time, such as 30m, before giving up"}
+#define ACCEPT_STORAGE                                                                             \
+    {                                                                                              \
+        "--accept-storage", "A storage of the host was removed or replaced on purpose"             \
+    }
+#define TIMEOUT                                                                                    \
+    {                                                                                              \
+        "--timeout DURATION", "Try again for this time, such as 30m, before giving up"             \
+    }
 #define JSON                                                                                       \
     {                                                                                              \
         "--json", "Print the result as JSON"                                                       \

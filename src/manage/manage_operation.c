@@ -14,9 +14,9 @@
 
 #include <string.h>
 
-#define POLL_US        50000u
-#define OUTAGE_POLL_US 2000000u
-#define FIRST_RETRY_US G_TIME_SPAN_SECOND
+#define POLL_US          50000u
+#define OUTAGE_POLL_US   2000000u
+#define FIRST_RETRY_US   G_TIME_SPAN_SECOND
 #define LONGEST_RETRY_US (15 * G_TIME_SPAN_SECOND)
 
 /* ---- the arguments ----------------------------------------------------------------------- */
@@ -225,13 +225,15 @@ run_until_timeout(MskCommandCall *call, MskOperation *op, json_t *arguments, GEr
     for (;; msk_operation_clear(op)) {
         g_autoptr(GError) refusal = NULL;
 
-        if ((call->events != NULL || open_operation(call, op, &refusal)) && (!asks || ask(op, arguments, &refusal)) && msk_operation_run(op, &refusal)) {
+        if ((call->events != NULL || open_operation(call, op, &refusal)) &&
+            (!asks || ask(op, arguments, &refusal)) && msk_operation_run(op, &refusal)) {
             return true;
         }
         int64_t waited_us = msk_now_us() - began_us;
 
-        if (waited_us >= limit_us || !(g_error_matches(refusal, MSK_ERROR, MSK_ERROR_CONFLICT) ||
-                                       g_error_matches(refusal, MSK_ERROR, MSK_ERROR_UNAVAILABLE))) {
+        if (waited_us >= limit_us ||
+            !(g_error_matches(refusal, MSK_ERROR, MSK_ERROR_CONFLICT) ||
+              g_error_matches(refusal, MSK_ERROR, MSK_ERROR_UNAVAILABLE))) {
             g_propagate_error(error, g_steal_pointer(&refusal));
             return false;
         }
@@ -258,7 +260,7 @@ msk_manage_operate(MskCommandCall *call, GError **error)
                                .on_message = is_json ? NULL : print_message,
                                .data = &unwritten};
     bool is_done = run_until_timeout(call, &op, arguments, error) &&
-(op.work == NULL || op.result == MSK_OPERATION_DRY_RUN ||
+                   (op.work == NULL || op.result == MSK_OPERATION_DRY_RUN ||
                     msk_command_flag(call, "--no-wait") || follow(&op, &unwritten, error));
 
     if (!is_done && is_json) {

@@ -252,7 +252,8 @@ const MskRestRoute msk_rest_command_routes[] = {
          {{"move_back", FLAG}, {"accept_storage", FLAG}, {"dry_run", FLAG}}),
     POST("hosts/{name}/power-on", "hosts:power-on", "host power-on", "host", {{"dry_run", FLAG}}),
     POST("hosts/{name}/reboot/begin", "hosts:reboot", "reboot begin", "host"),
-    POST("hosts/{name}/reboot/end", "hosts:reboot", "reboot end", "host", {{"accept_storage", FLAG}}),
+    POST("hosts/{name}/reboot/end", "hosts:reboot", "reboot end", "host",
+         {{"accept_storage", FLAG}}),
     POST("hosts/{name}/reboot/forget", "hosts:reboot", "reboot forget", "hosts"),
 
     POST("instances/{uuid}/retry", "recovery:retry", "recovery retry", "instance"),

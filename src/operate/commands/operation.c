@@ -124,12 +124,12 @@ msk_operation_answer(const MskOperation *self)
             ? stored
             : self->work;
 
-    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o?, s:s?, s:s*}", "command",
-                     msk_json_text(self->command), "result", results[self->result], "request_id",
-                     msk_json_text(self->actor.request_id), "messages",
-                     self->messages != NULL ? json_deep_copy(self->messages) : json_array(),
-                     "warning", msk_json_text(self->warning), "work",
-                     work != NULL ? msk_view_work_json(work) : NULL, "follow", follow, "next", self->next);
+    return json_pack(
+        "{s:o, s:s, s:o, s:o, s:o, s:o?, s:s?, s:s*}", "command", msk_json_text(self->command),
+        "result", results[self->result], "request_id", msk_json_text(self->actor.request_id),
+        "messages", self->messages != NULL ? json_deep_copy(self->messages) : json_array(),
+        "warning", msk_json_text(self->warning), "work",
+        work != NULL ? msk_view_work_json(work) : NULL, "follow", follow, "next", self->next);
 }
 
 static char *G_GNUC_PRINTF(1, 0) format_line(const char *format, va_list arguments)

@@ -161,7 +161,9 @@ msk_operate_host_return(MskOperation *op, GError **error)
     }
     const MskHost *host = status->host;
 
-    msk_operation_words(op, MSK_WORDS(host->name, msk_operation_flag(op, "accept_storage") ? "--accept-storage" : NULL));
+    msk_operation_words(op, MSK_WORDS(host->name, msk_operation_flag(op, "accept_storage")
+                                                      ? "--accept-storage"
+                                                      : NULL));
     if (!msk_operation_open_backend(op, &who, error)) {
         return false;
     }
@@ -170,7 +172,7 @@ msk_operate_host_return(MskOperation *op, GError **error)
 
     if (is_in_use && moves_back) {
         return (is_dry_run || msk_await_readiness(&who, status, error)) &&
- move_back_later(op, &who, host, error);
+               move_back_later(op, &who, host, error);
     }
     if (is_in_use) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -181,7 +183,8 @@ msk_operate_host_return(MskOperation *op, GError **error)
         return false;
     }
     msk_operation_say(op, "Host %s %s.", host->name,
-                      is_dry_run ? "would be taken back, if it is alive and has no recovery, and once its monitors check in and it reaches its storages"
+                      is_dry_run ? "would be taken back, if it is alive and has no recovery, and "
+                                   "once its monitors check in and it reaches its storages"
                                  : "is back in service");
     return !moves_back || order_for_host(op, &who, MSK_WORK_MOVE_BACK, host, error);
 }

@@ -23,11 +23,10 @@ msk_view_reboots(const MskViewQuery *query, GError **error)
         const MskReboot *one = g_ptr_array_index(all, i);
 
         if (segment == NULL || g_str_equal(one->segment_uuid, segment->uuid)) {
-            msk_json_push(list,
-                          json_pack("{s:o, s:s, s:o, s:o}", "host", msk_json_text(one->host),
-                                    "stage", msk_reboot_stage_name(one->stage), "since",
-                                    msk_json_time(one->since.wall_us), "user",
-                                    msk_json_text(one->user)));
+            msk_json_push(list, json_pack("{s:o, s:s, s:o, s:o}", "host", msk_json_text(one->host),
+                                          "stage", msk_reboot_stage_name(one->stage), "since",
+                                          msk_json_time(one->since.wall_us), "user",
+                                          msk_json_text(one->user)));
         }
     }
     return json_pack("{s:o}", "reboots", list);

@@ -147,7 +147,8 @@ senders_work(MskDb *db, void *data, GError **error)
     self->senders =
         query->host_uuid != NULL
             ? msk_rows_read(db, SELECT_SENDERS("m.host_uuid = ? AND m.is_foreign = 0"),
-                            MSK_DB_ARGS(MSK_DB_T(query->host_uuid)), read_sender, free_sender, error)
+                            MSK_DB_ARGS(MSK_DB_T(query->host_uuid)), read_sender, free_sender,
+                            error)
             : msk_rows_read(db,
                             SELECT_SENDERS("s.interval_s > 0 OR m.kind = 'api' OR (h.uuid IS NOT "
                                            "NULL AND m.is_foreign = 0)"),
