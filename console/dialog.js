@@ -10,6 +10,7 @@ import { h, redraw } from "./dom.js";
 import { summaryFeed } from "./feed.js";
 import { commandLine, form, input, name } from "./widgets.js";
 
+const TYPING_MS = 700;
 const FOLLOW_MS = 1000;
 
 /**
@@ -75,6 +76,17 @@ function preview(dialog) {
     if (dialog.command.hasPreview) {
         void run(dialog, { dry_run: true }, "previewing", "asking");
     }
+}
+
+/**
+ * A preview queries Nova, so it waits for a pause in the typing. Nothing can be sent until then.
+ * @param {Dialog} dialog
+ */
+function previewSoon(dialog) {
+    const call = ++dialog.nCalls;
+
+    Object.assign(dialog, { phase: "previewing", outcome: null, error: "" });
+    setTimeout(() => call === dialog.nCalls && dialog === shown && preview(dialog), TYPING_MS);
 }
 
 /** @param {Dialog} dialog @returns {boolean} */
@@ -147,8 +159,10 @@ function ignoreSecondClick(event) {
 function drawInputs(dialog) {
     const { command, action, values } = dialog;
     const attributes = { disabled: dialog.phase === "sending" };
-    const options = command.fields?.map(
-        (field) => input({ ...field, attributes }, values, () => preview(dialog)));
+    const options = command.fields?.map((field) => input(
+        { ...field, attributes: { ...field.attributes, ...attributes } }, values,
+        () => (command.hasPreview && !field.type && !field.choices ? previewSoon(dialog)
+                                                                   : preview(dialog))));
 
     if (dialog.phase === "refused") {
         return command.hasPreview && options;

@@ -157,7 +157,7 @@ function stepBar(step) {
 
     return { label: instanceLabel(step.name, step.target), tone: STEP_TONES[step.state],
              startMs: msOrNull(step.began_at), endMs: msOrNull(step.ended_at), note: step.message,
-             result: isTimed ? null : step.state };
+             result: isTimed ? null : step.action === "leave" ? "stays" : step.state };
 }
 
 /**

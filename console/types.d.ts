@@ -190,7 +190,7 @@ interface Failures extends Page {
 interface WorkStep {
     instance: string;
     name: string;
-    action: "migrate" | "relocate" | "start" | "shut_down" | "power_off";
+    action: "migrate" | "cold_migrate" | "relocate" | "start" | "shut_down" | "power_off" | "leave";
     state: "pending" | "ongoing" | "done" | "skipped" | "failed";
     target: string | null;
     message: string | null;

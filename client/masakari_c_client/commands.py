@@ -138,11 +138,26 @@ class HostMaintenance(Post):
 class HostDrain(Planned):
     """Move all instances off a host, and put it on maintenance"""
     route = "hosts/{host}/drain"
-    options = (flag("--stop-unmovable", "Stop the instances that cannot be migrated"), DRY_RUN)
+    options = (
+        Option("--method", "What happens to the running instances (default: live)",
+               choices=("live", "cold", "stop", "leave")),
+        Option("--unmovable", "What happens to those for which the plan says that this cannot or"
+               " may not work: cold, stop or leave; of several, the first that works",
+               metavar="<method,...>", action="append"),
+        flag("--stop-unmovable", "The same as --unmovable stop"),
+        Option("--instances", "The method, and perhaps the target, for single instances",
+               metavar="<instance=method[@host],...>", action="append"),
+        flag("--move-stopped", "Also move the instances that are off"),
+        Option("--target", "Move the instances to this host", metavar="<host>"),
+        DRY_RUN)
+
+    def body(self, arguments: argparse.Namespace) -> Json:
+        return {key: ",".join(value) if isinstance(value, list) else value
+                for key, value in super().body(arguments).items()}
 
 
 class HostReturn(Planned):
-    """Take a host back into service"""
+    """Take a host back into service, and start the instances that a drain has stopped"""
     route = "hosts/{host}/return"
     options = (flag("--move-back", "Also bring its instances back"), ACCEPT_STORAGE, DRY_RUN)
 

@@ -174,6 +174,20 @@ judge_record(const MskHostRecord *record, const MskCheckRun *run, GPtrArray *fin
     }
 }
 
+static void
+judge_work(const MskWork *work, GPtrArray *findings)
+{
+    g_autofree char *title = msk_work_title(work);
+    g_autofree char *remedy = g_strconcat(
+        "end it, and order it again if it is still needed: masakari-manage work cancel ",
+        work->uuid, NULL);
+
+    if (work->is_stale) {
+        msk_found(findings, MSK_AS(MSK_FOUND_WORK_STALE, .object = work->uuid), remedy,
+                  "the %s is not continued, as no engine has had it for a long time", title);
+    }
+}
+
 void
 msk_judge_holds(MskCheck *self, const GPtrArray *records)
 {
@@ -181,6 +195,9 @@ msk_judge_holds(MskCheck *self, const GPtrArray *records)
 
     for (unsigned i = 0; i < overview->pauses->len; i++) {
         judge_pause(g_ptr_array_index(overview->pauses, i), overview->wall, self->findings);
+    }
+    for (unsigned i = 0; i < overview->work->len; i++) {
+        judge_work(g_ptr_array_index(overview->work, i), self->findings);
     }
     for (unsigned i = 0; i < overview->troubled->len; i++) {
         judge_record(g_ptr_array_index(overview->troubled, i), self->run, self->findings);

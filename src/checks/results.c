@@ -88,6 +88,7 @@ static const MskFindingType types[MSK_N_FINDING_KINDS] = {
     [MSK_FOUND_DISARMED] = {"disarmed", WARNING, "configuration", MSK_LAPSE_HELD, 0},
     [MSK_FOUND_DRY_RUN] = {"dry_run", WARNING, "configuration", MSK_LAPSE_HELD, 0},
     [MSK_FOUND_HOLD_FORGOTTEN] = {"hold_forgotten", WARNING, "recoveries", MSK_LAPSE_NONE, 0},
+    [MSK_FOUND_WORK_STALE] = {"work_stale", WARNING, "recoveries", MSK_LAPSE_NONE, 0},
     [MSK_FOUND_CRASH_LOOP] = {"crash_loop", WARNING, "recoveries", MSK_LAPSE_NONE, 0},
     [MSK_FOUND_INSTANCE_UNDECIDED] = {"instance_undecided", PROBLEM, "recoveries", MSK_LAPSE_NONE,
                                       0},

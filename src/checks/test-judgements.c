@@ -248,7 +248,8 @@ world_init(World *self, unsigned n_hosts)
     self->overview = (MskHostOverview){.now = AGO(0),
                                        .wall = {NOW},
                                        .troubled = g_ptr_array_new_with_free_func(free_record),
-                                       .pauses = g_ptr_array_new()};
+                                       .pauses = g_ptr_array_new(),
+                                       .work = g_ptr_array_new()};
     self->engine.device_check_us = SECONDS(3600);
     self->site = (MskSiteKind){.no_fence_device = MSK_FINDING_WARNING, .no_fence_device_risk = ""};
     self->run = (MskCheckRun){.engine = &self->engine, .site = &self->site, .mode = MSK_BY_ENGINE};
@@ -288,6 +289,7 @@ world_clear(World *self)
     g_hash_table_unref(self->older.storage_reports);
     g_ptr_array_unref(self->overview.troubled);
     g_ptr_array_unref(self->overview.pauses);
+    g_ptr_array_unref(self->overview.work);
     g_ptr_array_unref(facts->services);
     g_ptr_array_unref(facts->devices);
     g_ptr_array_unref(facts->hosts);

@@ -93,6 +93,29 @@ msk_migration_state(const char *status)
     return MSK_MIGRATION_UNDER_WAY;
 }
 
+MskMigrationPhase
+msk_migration_phase(const char *status)
+{
+    static const struct {
+        const char *status;
+        MskMigrationPhase phase;
+    } words[] = {
+        {"accepted", MSK_PHASE_PREPARING},
+        {"queued", MSK_PHASE_QUEUED},
+        {"preparing", MSK_PHASE_PREPARING},
+        {"running", MSK_PHASE_COPYING},
+        {"running (post-copy)", MSK_PHASE_FINISHING},
+        {"post-migrating", MSK_PHASE_FINISHING},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(words); i++) {
+        if (g_strcmp0(status, words[i].status) == 0) {
+            return words[i].phase;
+        }
+    }
+    return MSK_PHASE_UNKNOWN;
+}
+
 void
 msk_aggregate_free(MskAggregate *self)
 {

@@ -80,6 +80,26 @@ msk_migration_is_completed(const MskMigration *self)
     return g_strcmp0(self->status, "completed") == 0;
 }
 
+typedef enum {
+    MSK_PHASE_UNKNOWN,
+    MSK_PHASE_PREPARING, /* it is being scheduled, or its target gets ready */
+    MSK_PHASE_QUEUED,    /* behind other migrations of its source */
+    MSK_PHASE_COPYING,
+    MSK_PHASE_FINISHING, /* it cannot be aborted: post-copy, the clean-up, or a cold migration */
+} MskMigrationPhase;
+
+/* How far a migration has got. A total is 0 until that part of the copy has begun. */
+typedef struct {
+    MskMigrationPhase phase;
+    uint64_t memory_total_bytes;
+    uint64_t memory_left_bytes;
+    uint64_t disk_total_bytes;
+    uint64_t disk_left_bytes;
+} MskMigrationProgress;
+
+/** msk_migration_phase: @status: (nullable) Nova's, of a live migration. */
+MskMigrationPhase msk_migration_phase(const char *status);
+
 /* Nova's ID of a request: "req-" and a UUID. It is empty if it is not known. */
 typedef struct {
     char text[64];

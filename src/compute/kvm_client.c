@@ -112,3 +112,29 @@ msk_compute_get_migration(MskCompute *self, MskComputeCall *call, const MskServe
             client_of(self)->get_migration(self, work.call, ref, ret, &work.reason),
         error);
 }
+
+GPtrArray *
+msk_compute_list_snapshots(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                           GError **error)
+{
+    MskDriverCall work = {0};
+    GPtrArray *result = NULL;
+
+    if (msk_driver_call_begin(&work, self, call, "list_snapshots")) {
+        result = client_of(self)->list_snapshots(self, work.call, ref, &work.reason);
+    }
+    return msk_driver_call_end(&work, result != NULL, error) ? result : NULL;
+}
+
+bool
+msk_compute_define_snapshot(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                            const MskDomainSnapshot *snapshot, GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "define_snapshot") &&
+            client_of(self)->define_snapshot(self, work.call, ref, snapshot, &work.reason),
+        error);
+}

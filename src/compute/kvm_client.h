@@ -11,6 +11,7 @@
 typedef struct {
     bool is_under_way; /* or another job of libvirt is, such as a backup */
     char *failure; /* (nullable) (owned) why the last one that this program requested has failed */
+    MskMigrationProgress progress; /* while it is under way */
 } MskGuestMigration;
 
 /* See the msk_compute_* function of the same name. */
@@ -31,6 +32,10 @@ typedef struct MskKvmClient {
                             GError **error);
     bool (*get_migration)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                           MskGuestMigration *ret, GError **error);
+    GPtrArray *(*list_snapshots)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                                 GError **error);
+    bool (*define_snapshot)(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                            const MskDomainSnapshot *snapshot, GError **error);
 } MskKvmClient;
 
 /** msk_compute_list_guests: Returns: (transfer full) (element-type MskGuest) the persistent domains
@@ -72,3 +77,13 @@ bool msk_compute_shut_down_guest(MskCompute *self, MskComputeCall *call, const M
  *  was started with virsh. A domain that is off or not defined on the host has no migration. */
 bool msk_compute_get_migration(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
                                MskGuestMigration *ret, GError **error);
+
+/** msk_compute_list_snapshots: Returns: (transfer full) (element-type MskDomainSnapshot) the
+ * snapshots and checkpoints of a domain, parents first. */
+GPtrArray *msk_compute_list_snapshots(MskCompute *self, MskComputeCall *call,
+                                      const MskServerRef *ref, GError **error);
+
+/** msk_compute_define_snapshot: gives a domain the record of a snapshot or checkpoint that its
+ * disks already have. Idempotent. */
+bool msk_compute_define_snapshot(MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+                                 const MskDomainSnapshot *snapshot, GError **error);

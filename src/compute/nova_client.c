@@ -139,6 +139,58 @@ msk_compute_list_live_migrations(MskCompute *self, MskComputeCall *call, const c
 }
 
 bool
+msk_compute_get_progress(MskCompute *self, MskComputeCall *call, const char *uuid,
+                         MskMigrationProgress *ret, GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "get_progress") &&
+            client_of(self)->get_progress(self, work.call, uuid, ret, &work.reason),
+        error);
+}
+
+bool
+msk_compute_get_failure(MskCompute *self, MskComputeCall *call, const char *uuid,
+                        const char *request_id, char **ret, GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "get_failure") &&
+            client_of(self)->get_failure(self, work.call, uuid, request_id, ret, &work.reason),
+        error);
+}
+
+bool
+msk_compute_cold_migrate(MskCompute *self, MskComputeCall *call, const char *uuid,
+                         const char *target, GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "cold_migrate") &&
+            client_of(self)->cold_migrate(self, work.call, uuid, target, &work.reason),
+        error);
+}
+
+bool
+msk_compute_confirm_migration(MskCompute *self, MskComputeCall *call, const char *uuid,
+                              GError **error)
+{
+    MskDriverCall work = {0};
+
+    return msk_driver_call_end(
+        &work,
+        msk_driver_call_begin(&work, self, call, "confirm_migration") &&
+            client_of(self)->confirm_migration(self, work.call, uuid, &work.reason),
+        error);
+}
+
+bool
 msk_compute_has_share(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
                       GError **error)
 {

@@ -38,6 +38,14 @@ typedef struct MskNovaClient {
                                 char **ret_target, GError **error);
     GPtrArray *(*list_live_migrations)(MskCompute *self, MskComputeCall *call, const char *uuid,
                                        GError **error);
+    bool (*get_progress)(MskCompute *self, MskComputeCall *call, const char *uuid,
+                         MskMigrationProgress *ret, GError **error);
+    bool (*get_failure)(MskCompute *self, MskComputeCall *call, const char *uuid,
+                        const char *request_id, char **ret, GError **error);
+    bool (*cold_migrate)(MskCompute *self, MskComputeCall *call, const char *uuid,
+                         const char *target, GError **error);
+    bool (*confirm_migration)(MskCompute *self, MskComputeCall *call, const char *uuid,
+                              GError **error);
     bool (*has_share)(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
                       GError **error);
     bool (*is_start_queued)(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
@@ -153,6 +161,27 @@ bool msk_compute_find_live_migration(MskCompute *self, MskComputeCall *call, con
  * @uuid: (nullable) NULL for those of all servers that are running. */
 GPtrArray *msk_compute_list_live_migrations(MskCompute *self, MskComputeCall *call,
                                             const char *uuid, GError **error);
+
+/** msk_compute_get_progress: of a server's live migration. @ret: (out) its phase is UNKNOWN if Nova
+ *  does not list one here, as before it is scheduled and during post-copy. */
+bool msk_compute_get_progress(MskCompute *self, MskComputeCall *call, const char *uuid,
+                              MskMigrationProgress *ret, GError **error);
+
+/** msk_compute_get_failure: @request_id: of one of the server's actions.
+ *  @ret: (out) (transfer full) (nullable) why that has failed, if Nova says so. */
+bool msk_compute_get_failure(MskCompute *self, MskComputeCall *call, const char *uuid,
+                             const char *request_id, char **ret, GError **error);
+
+/** msk_compute_cold_migrate: of a server that runs or is stopped. True means only that the request
+ *  was accepted. It ends in %MSK_VM_RESIZED on the new host, and has to be confirmed.
+ *  @target: (nullable) the scheduler checks it, or else chooses. */
+bool msk_compute_cold_migrate(MskCompute *self, MskComputeCall *call, const char *uuid,
+                              const char *target, GError **error);
+
+/** msk_compute_confirm_migration: the server leaves %MSK_VM_RESIZED once its old host has cleaned
+ *  up. @error: %MSK_ERROR_INVALID for a second confirmation during that time. */
+bool msk_compute_confirm_migration(MskCompute *self, MskComputeCall *call, const char *uuid,
+                                   GError **error);
 
 /** msk_compute_is_start_queued: @ret: (out) whether no nova-compute has begun with the last request
  *  that starts a server, such as a start, a resume or a rescue. */

@@ -33,6 +33,13 @@ msk_server_free(MskServer *self)
 }
 
 void
+msk_domain_snapshot_free(MskDomainSnapshot *self)
+{
+    g_free(self->definition);
+    g_free(self);
+}
+
+void
 msk_guest_free(MskGuest *self)
 {
     if (self != NULL) {

@@ -48,10 +48,11 @@ typedef enum {
 /* What a server's flavor asks of a host, besides memory, processors and disk. */
 typedef struct {
     bool vtpm;
-    bool owners_secret; /* of that vTPM: each start reads it with the token of who asks for it */
-    bool passthrough;   /* a PCI device, a vGPU or an accelerator */
-    bool numa;          /* also pinned CPUs and huge pages */
-    bool filters;       /* traits, aggregates, capabilities or custom resources */
+    bool owners_secret;    /* of that vTPM: each start reads it with the token of who asks for it */
+    bool passthrough;      /* a PCI device, a vGPU or an accelerator */
+    bool encrypted_memory; /* AMD SEV */
+    bool numa;             /* also pinned CPUs and huge pages */
+    bool filters;          /* traits, aggregates, capabilities or custom resources */
 } MskServerDemands;
 
 typedef struct {
@@ -95,6 +96,15 @@ typedef struct {
     bool remembers_autostart; /* see MSK_AUTOSTART_REMEMBERED */
     bool saved;               /* its memory was saved on the host: elsewhere it would boot afresh */
 } MskGuest;
+
+/* libvirt's record of a snapshot or a checkpoint, which only the domain's host has. */
+typedef struct {
+    char *definition; /* XML; it may hold passwords */
+    bool is_checkpoint;
+    bool is_current;
+} MskDomainSnapshot;
+
+void msk_domain_snapshot_free(MskDomainSnapshot *self);
 
 typedef enum {
     MSK_AUTOSTART_OFF,

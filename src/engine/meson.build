@@ -30,6 +30,7 @@ engine = static_library('engine',
   'core/down_count.c', 'libvirt/unreported_crash.c', 'plan/gauges.c', 'plan/lapses.c',
   'nova/move_target.c', 'nova/shared_reads.c', 'plan/repack.c', 'plan/room.c', 'plan/steering.c',
   'plan/room_watch.c', 'plan/shared_plan.c', 'plan/survey.c', 'planned/next_step.c',
+  'planned/migration_watch.c', 'planned/step_method.c', 'planned/work_targets.c',
   'planned/work_commands.c', 'planned/work_plan.c', 'planned/work_run.c', 'planned/work_step.c',
   'settings/engine_flows.c', 'settings/engine_settings.c', 'settings/recovery_flow.c',
   include_directories: inc, dependencies: engine_dependencies)
@@ -43,7 +44,7 @@ foreach name : [
     'instance/next_step', 'instance/restart_decision',
     'libvirt/guest_facts', 'libvirt/host_boot', 'loop/engine_lock', 'move/pace',
     'nova/evacuation_step', 'nova/heartbeats', 'nova/instance_actions', 'nova/nova_facts',
-    'nova/refusals',
+    'nova/refusals', 'planned/migration_watch', 'planned/step_method',
     'plan/instance_rules', 'plan/planner', 'settings/engine_settings', 'settings/recovery_flow']
   place = name.split('/')
   title = name == 'instance/next_step' ? name.underscorify() : place[1]

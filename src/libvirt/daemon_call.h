@@ -3,6 +3,7 @@
 
 /* daemon_call: how libvirt_domain.c has daemon_pool.c make one call. Private to this folder. */
 
+#include "compute/cloud_records.h"
 #include "libvirt/daemon_pool.h"
 
 #include <libvirt/libvirt.h>
@@ -20,7 +21,8 @@ typedef struct {
     MskServer *server;
     GPtrArray *guests;
     MskNode node;
-    bool has_job;
+    MskMigrationProgress job;
+    GPtrArray *snapshots;
 } MskCallAnswer;
 
 /* What the thread of a call works with. */

@@ -274,6 +274,7 @@ clear_answer(MskCallAnswer *self)
 {
     g_clear_pointer(&self->server, msk_server_free);
     g_clear_pointer(&self->guests, g_ptr_array_unref);
+    g_clear_pointer(&self->snapshots, g_ptr_array_unref);
 }
 
 static void

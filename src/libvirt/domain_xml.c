@@ -163,6 +163,7 @@ msk_definition_parse(const char *xml, GHashTable *metadata)
         .images = find_texts(domain, "/domain/devices/disk[" IS_DRIVE "]//" NEEDED_PATH),
         .has_passthrough =
             msk_domain_xml_has(domain, "/domain/devices[hostdev or interface/@type='hostdev']"),
+        .has_encrypted_memory = msk_domain_xml_has(domain, "/domain/launchSecurity"),
         .has_huge_pages = msk_domain_xml_has(domain, "/domain/memoryBacking/hugepages"),
         .has_pinning = msk_domain_xml_has(domain, "/domain[numatune/* or cputune/vcpupin]"),
     };

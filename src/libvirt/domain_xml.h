@@ -56,6 +56,7 @@ typedef struct {
     GPtrArray *disks;  /* char *: the files and devices without which it does not start */
     GPtrArray *images; /* char *: the same for its CD-ROM and floppy drives */
     bool has_passthrough;
+    bool has_encrypted_memory;
     bool has_huge_pages;
     bool has_pinning; /* to CPUs or NUMA nodes of its host */
 } MskDefinition;

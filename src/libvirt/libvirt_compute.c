@@ -5,6 +5,7 @@
 #include "compute/kvm_client.h"
 #include "libvirt/configured_hosts.h"
 #include "libvirt/libvirt_domain.h"
+#include "libvirt/libvirt_snapshots.h"
 #include "libvirt/migrator.h"
 
 #define MAX_CALLS_PER_HOST 8
@@ -191,18 +192,39 @@ get_migration(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call, const Msk
 {
     const LibvirtCompute *self = cast(compute);
     g_autoptr(GError) reason = NULL;
-    bool is_under_way = msk_migrator_is_starting(self->migrator, ref->uuid);
+    bool is_starting = msk_migrator_is_starting(self->migrator, ref->uuid);
+    MskMigrationProgress job = {0};
 
-    if (!is_under_way &&
-        !msk_libvirt_has_job(self->libvirt, uri_of(compute, ref), ref->uuid, &is_under_way,
-                             &reason) &&
-        reason->code != MSK_ERROR_NOT_FOUND) {
+    if (!msk_libvirt_get_job(self->libvirt, uri_of(compute, ref), ref->uuid, &job, &reason) &&
+        reason->code != MSK_ERROR_NOT_FOUND && !is_starting) {
         g_propagate_error(error, g_steal_pointer(&reason));
         return false;
     }
-    ret->is_under_way = is_under_way;
-    ret->failure = is_under_way ? NULL : msk_migrator_failure(self->migrator, ref->uuid);
+    ret->is_under_way = is_starting || job.phase != MSK_PHASE_UNKNOWN;
+    ret->progress = job;
+    ret->failure = ret->is_under_way ? NULL : msk_migrator_failure(self->migrator, ref->uuid);
     return true;
+}
+
+/* ---- snapshots --------------------------------------------------------------------------- */
+
+static GPtrArray *
+list_snapshots(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call, const MskServerRef *ref,
+               GError **error)
+{
+    return msk_libvirt_list_snapshots(cast(compute)->libvirt, uri_of(compute, ref), ref->uuid,
+                                      error);
+}
+
+static bool
+define_snapshot(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref,
+                const MskDomainSnapshot *snapshot, GError **error)
+{
+    GError *reason = NULL;
+    bool done = msk_libvirt_define_snapshot(cast(compute)->libvirt, uri_of(compute, ref), ref->uuid,
+                                            snapshot, &reason);
+
+    return report(call, done, reason, error);
 }
 
 static void
@@ -234,6 +256,8 @@ msk_libvirt_compute_new(MskConfig *config, GError **error)
         .set_autostart = set_autostart,
         .shut_down_guest = shut_down_guest,
         .get_migration = get_migration,
+        .list_snapshots = list_snapshots,
+        .define_snapshot = define_snapshot,
     };
     static const MskComputeDriver driver = {
         .name = "libvirt",

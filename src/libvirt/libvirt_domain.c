@@ -236,12 +236,19 @@ get_job(const MskCallWork *work)
         virGetLastErrorCode() != VIR_ERR_OPERATION_INVALID) {
         return false;
     }
-    work->answer->has_job = info.type != VIR_DOMAIN_JOB_NONE;
+    work->answer->job = (MskMigrationProgress){
+        .phase = info.type != VIR_DOMAIN_JOB_NONE ? MSK_PHASE_COPYING : MSK_PHASE_UNKNOWN,
+        .memory_total_bytes = info.memTotal,
+        .memory_left_bytes = info.memRemaining,
+        .disk_total_bytes = info.fileTotal,
+        .disk_left_bytes = info.fileRemaining,
+    };
     return true;
 }
 
 bool
-msk_libvirt_has_job(MskLibvirt *self, const char *uri, const char *uuid, bool *ret, GError **error)
+msk_libvirt_get_job(MskLibvirt *self, const char *uri, const char *uuid, MskMigrationProgress *ret,
+                    GError **error)
 {
     static const MskCallType type = {
         .verb = "query the migration of", .run = get_job, .needs_domain = true, .only_reads = true};
@@ -250,7 +257,7 @@ msk_libvirt_has_job(MskLibvirt *self, const char *uri, const char *uuid, bool *r
     if (!call_domain(self, &type, uri, uuid, &answer, error)) {
         return false;
     }
-    *ret = answer.has_job;
+    *ret = answer.job;
     return true;
 }
 

@@ -11,6 +11,7 @@
  * Source: libvirt 9.0 libvirt-domain.h, virterror.h.
  */
 
+#include "compute/cloud_records.h"
 #include "libvirt/daemon_pool.h"
 #include "libvirt/domain_xml.h"
 
@@ -60,9 +61,10 @@ bool msk_libvirt_set_autostart(MskLibvirt *self, const char *uri, const char *uu
 bool msk_libvirt_shut_down_domain(MskLibvirt *self, const char *uri, const char *uuid,
                                   GError **error);
 
-/** msk_libvirt_has_job: @ret: (out) whether a migration or another long job works on it. */
-bool msk_libvirt_has_job(MskLibvirt *self, const char *uri, const char *uuid, bool *ret,
-                         GError **error);
+/** msk_libvirt_get_job: @ret: (out) COPYING while a migration or another long job works on it, and
+ *  otherwise UNKNOWN. */
+bool msk_libvirt_get_job(MskLibvirt *self, const char *uri, const char *uuid,
+                         MskMigrationProgress *ret, GError **error);
 
 /** msk_libvirt_abort_job: @error: CONFLICT when it has none. */
 bool msk_libvirt_abort_job(MskLibvirt *self, const char *uri, const char *uuid, GError **error);

@@ -97,6 +97,28 @@ has_option(const MskCommand *command, const char *form)
 
 /* ---- planned work ------------------------------------------------------------------------ */
 
+static void
+say_what_stays(MskOperation *op, const MskWork *drain)
+{
+    unsigned n_running = 0;
+    unsigned n_off = 0;
+
+    for (unsigned i = 0; i < drain->steps->len; i++) {
+        const MskWorkStep *step = g_ptr_array_index(drain->steps, i);
+
+        n_running += step->is_left_running ? 1 : 0;
+        n_off += step->action == MSK_STEP_SHUT_DOWN && step->state == MSK_STEP_DONE ? 1 : 0;
+    }
+    if (n_running > 0) {
+        msk_operation_say(op, "Warning: %u %s on the host.", n_running,
+                          n_running == 1 ? "instance still runs" : "instances still run");
+    }
+    if (n_off > 0) {
+        msk_operation_say(op, "%u %s shut down, and will be started when the host returns.", n_off,
+                          n_off == 1 ? "instance was" : "instances were");
+    }
+}
+
 static bool
 say_end(MskOperation *op, const MskWork *work, GError **error)
 {
@@ -114,6 +136,7 @@ say_end(MskOperation *op, const MskWork *work, GError **error)
         return false;
     }
     if (work->state == MSK_WORK_DONE && work->kind == MSK_WORK_DRAIN) {
+        say_what_stays(op, work);
         msk_operation_say(op,
                           "Host %s was drained and put on maintenance. To undo that, run: "
                           "masakari-manage host return %s --move-back",
@@ -152,7 +175,7 @@ follow(MskOperation *op, GError *const *unwritten, GError **error)
             continue;
         }
         msk_operation_say_steps(op, work, shown);
-        if (work->state != MSK_WORK_OPEN) {
+        if (work->state != MSK_WORK_OPEN || (work->is_stale && work->cancelled_by == NULL)) {
             return say_end(op, work, error);
         }
         msk_work_free(shown);

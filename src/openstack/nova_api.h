@@ -30,8 +30,14 @@ bool msk_nova_api_has_share(MskCompute *compute, MskComputeCall *call, const cha
                             GError **error);
 bool msk_nova_api_is_start_queued(MskCompute *compute, MskComputeCall *call, const char *uuid,
                                   bool *ret, GError **error);
+bool msk_nova_api_get_failure(MskCompute *compute, MskComputeCall *call, const char *uuid,
+                              const char *request_id, char **ret, GError **error);
 
 /* nova_server_changes.c */
+bool msk_nova_api_cold_migrate(MskCompute *compute, MskComputeCall *call, const char *uuid,
+                               const char *target, GError **error);
+bool msk_nova_api_confirm_migration(MskCompute *compute, MskComputeCall *call, const char *uuid,
+                                    GError **error);
 bool msk_nova_api_stop_server(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref,
                               GError **error);
 bool msk_nova_api_start_server(MskCompute *compute, MskComputeCall *call, const MskServerRef *ref,
@@ -58,6 +64,8 @@ bool msk_nova_api_find_live_migration(MskCompute *compute, MskComputeCall *call,
                                       char **ret_target, GError **error);
 GPtrArray *msk_nova_api_list_live_migrations(MskCompute *compute, MskComputeCall *call,
                                              const char *uuid, GError **error);
+bool msk_nova_api_get_progress(MskCompute *compute, MskComputeCall *call, const char *uuid,
+                               MskMigrationProgress *ret, GError **error);
 
 /* nova_groups.c */
 GPtrArray *msk_nova_api_list_server_groups(MskCompute *compute, MskComputeCall *call,

@@ -140,6 +140,7 @@ demands_of(Json *extra_specs)
     MskServerDemands demands = {
         .vtpm = has_vtpm,
         .owners_secret = has_vtpm && (security == NULL || strcmp(security, "user") == 0),
+        .encrypted_memory = msk_is_true(text_of(extra_specs, "hw:mem_encryption")),
         .numa = page_size != NULL || (cpu_policy != NULL && strcmp(cpu_policy, "shared") != 0),
     };
     const char *key = NULL;
@@ -477,6 +478,52 @@ msk_nova_parse_live_migration_id(const char *body, size_t length, int64_t *ret, 
 
     if (root != NULL) {
         *ret = json_integer_value(json_object_get(first, "id"));
+    }
+    return root != NULL;
+}
+
+bool
+msk_nova_parse_progress(const char *body, size_t length, MskMigrationProgress *ret, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "migrations", JSON_ARRAY, error);
+    const Json *first = json_array_get(json_object_get(root, "migrations"), 0);
+
+    if (root != NULL) {
+        *ret = (MskMigrationProgress){
+            .phase = msk_migration_phase(text_of(first, "status")),
+            .memory_total_bytes = count_of(first, "memory_total_bytes"),
+            .memory_left_bytes = count_of(first, "memory_remaining_bytes"),
+            .disk_total_bytes = count_of(first, "disk_total_bytes"),
+            .disk_left_bytes = count_of(first, "disk_remaining_bytes"),
+        };
+    }
+    return root != NULL;
+}
+
+/* Nova lists the newest event first. The conductor's "No valid host" can follow the refusals of
+ * several targets, which are the real cause. */
+bool
+msk_nova_parse_action_failure(const char *body, size_t length, char **ret, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "instanceAction", JSON_OBJECT, error);
+    const Json *events = json_object_get(json_object_get(root, "instanceAction"), "events");
+    g_autoptr(GString) text = g_string_new(NULL);
+
+    for (size_t i = json_array_size(events); i > 0 && text->len < MAX_FAULT_BYTES; i--) {
+        const Json *event = json_array_get(events, i - 1);
+        const char *details = text_of(event, "details");
+        const char *name = text_of(event, "event");
+        g_autofree char *cause = details != NULL && *details != '\0' ? g_strdup(details)
+                                 : name != NULL ? g_strdup_printf("%s has failed", name)
+                                                : NULL;
+
+        if (g_strcmp0(text_of(event, "result"), "Error") == 0 && cause != NULL &&
+            strstr(text->str, g_strstrip(cause)) == NULL) {
+            g_string_append_printf(text, "%s%s", text->len > 0 ? "; " : "", cause);
+        }
+    }
+    if (root != NULL) {
+        *ret = text->len > 0 ? g_strdup(text->str) : NULL;
     }
     return root != NULL;
 }

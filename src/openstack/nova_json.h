@@ -137,3 +137,10 @@ char *msk_nova_live_migration_body(const char *target);
  */
 bool msk_nova_parse_live_migration_id(const char *body, size_t length, int64_t *ret,
                                       GError **error);
+/** msk_nova_parse_progress: of the first one in that list; UNKNOWN for none. */
+bool msk_nova_parse_progress(const char *body, size_t length, MskMigrationProgress *ret,
+                             GError **error);
+
+/** msk_nova_parse_action_failure: {"instanceAction": {"events": [...]}}.
+ *  @ret: (out) (transfer full) (nullable) the details of the events that have failed. */
+bool msk_nova_parse_action_failure(const char *body, size_t length, char **ret, GError **error);

@@ -19,15 +19,17 @@
 typedef struct MskNovaLink MskNovaLink;
 
 /* Microversions. */
-#define MSK_NOVA_FLOOR        53 /* the lowest that this needs */
-#define MSK_NOVA_ACTION_ENDS  58 /* an action has the time of its last update */
-#define MSK_NOVA_MIGRATIONS   59 /* migrations have uuids */
-#define MSK_NOVA_GROUP_RULES  64 /* an anti-affinity group tells its max_server_per_host */
-#define MSK_NOVA_ABORT_QUEUED 65 /* a live migration can be aborted before it runs */
-#define MSK_NOVA_DOWN_CELLS   69 /* Nova lists services whose cell is unreachable */
-#define MSK_NOVA_OWN_GROUP    71 /* a server tells its group */
-#define MSK_NOVA_PINNED_ZONE  96 /* a server tells whether it is bound to its availability zone */
-#define MSK_NOVA_SHARES       97 /* a server can have Manila shares */
+#define MSK_NOVA_FLOOR         53 /* the lowest that this needs */
+#define MSK_NOVA_COLD_TARGET   56 /* a cold migration can name its target */
+#define MSK_NOVA_ACTION_ENDS   58 /* an action has the time of its last update */
+#define MSK_NOVA_MIGRATIONS    59 /* migrations have uuids */
+#define MSK_NOVA_GROUP_RULES   64 /* an anti-affinity group tells its max_server_per_host */
+#define MSK_NOVA_ABORT_QUEUED  65 /* a live migration can be aborted before it runs */
+#define MSK_NOVA_DOWN_CELLS    69 /* Nova lists services whose cell is unreachable */
+#define MSK_NOVA_OWN_GROUP     71 /* a server tells its group */
+#define MSK_NOVA_EVENT_DETAILS 84 /* an event of an action tells why it has failed */
+#define MSK_NOVA_PINNED_ZONE   96 /* a server tells whether it is bound to its availability zone */
+#define MSK_NOVA_SHARES        97 /* a server can have Manila shares */
 
 /** msk_nova_link_add_options: those below [DEFAULT] and [nova]. */
 void msk_nova_link_add_options(MskConfigSchema *schema);

@@ -177,6 +177,19 @@ msk_nova_api_find_live_migration(MskCompute *compute, MskComputeCall *call, cons
            msk_nova_parse_live_migration(answer.body, answer.body_length, ret_target, error);
 }
 
+bool
+msk_nova_api_get_progress(MskCompute *compute, MskComputeCall *call, const char *uuid,
+                          MskMigrationProgress *ret, GError **error)
+{
+    g_autofree char *what =
+        g_strdup_printf("read the progress of the migration of server %s", uuid);
+    g_autofree char *path = msk_nova_api_server_path(uuid, "/migrations");
+    g_auto(MskHttpAnswer) answer = {0};
+
+    return msk_nova_api_get(compute, call, what, path, 0, &answer, error) &&
+           msk_nova_parse_progress(answer.body, answer.body_length, ret, error);
+}
+
 GPtrArray *
 msk_nova_api_list_live_migrations(MskCompute *compute, MskComputeCall *call, const char *uuid,
                                   GError **error)

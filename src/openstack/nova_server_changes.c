@@ -8,10 +8,10 @@
 #include "openstack/nova_json.h"
 #include "openstack/nova_requests.h"
 
-/* @body: (transfer full) */
+/* @minor: as of MskNovaRequest. @body: (transfer full) */
 static bool
-act_on_server(MskCompute *compute, MskComputeCall *call, const char *verb, const char *uuid,
-              char *body, GError **error)
+act_in_version(MskCompute *compute, MskComputeCall *call, unsigned minor, const char *verb,
+               const char *uuid, char *body, GError **error)
 {
     g_autofree char *owned_body = body;
     g_autofree char *what = g_strdup_printf("%s server %s", verb, uuid);
@@ -23,9 +23,17 @@ act_on_server(MskCompute *compute, MskComputeCall *call, const char *verb, const
                                    .method = "POST",
                                    .path = path,
                                    .body = owned_body,
+                                   .minor = minor,
                                    .once = true,
                                },
                                error);
+}
+
+static bool
+act_on_server(MskCompute *compute, MskComputeCall *call, const char *verb, const char *uuid,
+              char *body, GError **error)
+{
+    return act_in_version(compute, call, 0, verb, uuid, body, error);
 }
 
 bool
@@ -67,6 +75,25 @@ msk_nova_api_migrate_server(MskCompute *compute, MskComputeCall *call, const Msk
 {
     return act_on_server(compute, call, "live-migrate", ref->uuid,
                          msk_nova_live_migration_body(target), error);
+}
+
+bool
+msk_nova_api_cold_migrate(MskCompute *compute, MskComputeCall *call, const char *uuid,
+                          const char *target, GError **error)
+{
+    return act_in_version(compute, call, target != NULL ? MSK_NOVA_COLD_TARGET : 0, "cold-migrate",
+                          uuid,
+                          target != NULL ? msk_nova_action_body_with("migrate", "host", target)
+                                         : msk_nova_action_body("migrate"),
+                          error);
+}
+
+bool
+msk_nova_api_confirm_migration(MskCompute *compute, MskComputeCall *call, const char *uuid,
+                               GError **error)
+{
+    return act_on_server(compute, call, "confirm the migration of", uuid,
+                         msk_nova_action_body("confirmResize"), error);
 }
 
 bool

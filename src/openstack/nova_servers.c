@@ -231,3 +231,22 @@ msk_nova_api_is_start_queued(MskCompute *compute, MskComputeCall *call, const ch
     return msk_nova_api_get(compute, call, what, path, MSK_NOVA_FLOOR, &answer, error) &&
            msk_nova_parse_action_is_queued(answer.body, answer.body_length, ret, error);
 }
+
+bool
+msk_nova_api_get_failure(MskCompute *compute, MskComputeCall *call, const char *uuid,
+                         const char *request_id, char **ret, GError **error)
+{
+    g_autofree char *what = g_strdup_printf("read the events of server %s", uuid);
+    g_autofree char *escaped = g_uri_escape_string(request_id, NULL, false);
+    g_autofree char *rest = g_strconcat("/os-instance-actions/", escaped, NULL);
+    g_autofree char *path = msk_nova_api_server_path(uuid, rest);
+    g_auto(MskHttpAnswer) answer = {0};
+    unsigned minor = 0;
+
+    if (!msk_nova_link_minor(msk_nova_link_of(compute), call, &minor, error)) {
+        return false;
+    }
+    minor = minor >= MSK_NOVA_EVENT_DETAILS ? MSK_NOVA_EVENT_DETAILS : MSK_NOVA_FLOOR;
+    return msk_nova_api_get(compute, call, what, path, minor, &answer, error) &&
+           msk_nova_parse_action_failure(answer.body, answer.body_length, ret, error);
+}

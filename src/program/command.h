@@ -31,7 +31,8 @@ typedef struct {
 } MskCommandCall;
 
 typedef struct {
-    const char *form; /* "--yes" is a flag; "--segment SEGMENT" and "--only a|b" take a value */
+    const char *form; /* "--yes" is a flag; "--segment SEGMENT" and "--only a|b" take a value.
+ Values of a form that ends in ",..." are joined if the option is repeated */
     const char *help;
 } MskCommandOption;
 

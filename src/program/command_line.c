@@ -243,8 +243,12 @@ read_option(MskCommandLine *self, const char *word, const char *next)
     if ((space != NULL) != (value != NULL)) {
         return g_strdup_printf("%s %s", name, space != NULL ? "needs a value" : "takes no value");
     }
-    g_hash_table_insert(self->options, g_steal_pointer(&name),
-                        g_strdup(value != NULL ? value : ""));
+    const char *before =
+        g_str_has_suffix(form, ",...") ? g_hash_table_lookup(self->options, name) : NULL;
+    char *all =
+        before != NULL ? g_strjoin(",", before, value, NULL) : g_strdup(value != NULL ? value : "");
+
+    g_hash_table_insert(self->options, g_steal_pointer(&name), all);
     return value != NULL ? check_word(space + 1, value) : NULL;
 }
 

@@ -13,7 +13,7 @@
 
 #include <stdatomic.h>
 
-#define MAX_KEYS 3
+#define MAX_KEYS 7
 /* Most answers of an engine come within this time, which is far below that of any proxy. */
 #define WAIT_US     (5 * G_TIME_SPAN_SECOND)
 #define POLL_US     (50 * G_TIME_SPAN_MILLISECOND)
@@ -247,7 +247,13 @@ const MskRestRoute msk_rest_command_routes[] = {
     POST("hosts/{name}/maintenance", "hosts:maintenance", "host maintenance", "host",
          {{"state", REQUIRED}}),
     POST("hosts/{name}/drain", "hosts:drain", "host drain", "host",
-         {{"stop_unmovable", FLAG}, {"dry_run", FLAG}}),
+         {{"method", TEXT},
+          {"unmovable", TEXT},
+          {"stop_unmovable", FLAG},
+          {"instances", TEXT},
+          {"move_stopped", FLAG},
+          {"target", TEXT},
+          {"dry_run", FLAG}}),
     POST("hosts/{name}/return", "hosts:return", "host return", "host",
          {{"move_back", FLAG}, {"accept_storage", FLAG}, {"dry_run", FLAG}}),
     POST("hosts/{name}/power-on", "hosts:power-on", "host power-on", "host", {{"dry_run", FLAG}}),

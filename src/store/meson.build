@@ -9,12 +9,12 @@ foreach kind, own_steps : {
   'sqlite': ['0007-guests', '0008-indexes', '0009-states', '0010-converted', '0011-down-instances',
              '0012-records', '0013-placements', '0014-work', '0015-storage', '0016-monitors',
              '0017-findings', '0018-devices', '0019-messages', '0020-runs', '0021-wishes',
-             '0022-tokens', '0023-forecast', '0024-requests', '0026-reboots'],
+             '0022-tokens', '0023-forecast', '0024-requests', '0025-choices', '0026-reboots'],
   'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted',
               '0012-down-instances', '0013-records', '0014-placements', '0015-work',
               '0016-storage', '0017-monitors', '0018-findings', '0019-devices',
               '0020-messages', '0021-runs', '0022-wishes', '0023-tokens', '0024-forecast',
-              '0025-requests', '0027-reboots'],
+              '0025-requests', '0026-choices', '0027-reboots'],
 }
   steps = []
   foreach step : common_steps + own_steps
@@ -47,7 +47,7 @@ store = static_library('store',
   'records/reboots.c', 'records/record_clock.c', 'records/requests.c',
   'records/reserved_hosts.c', 'records/storage_report.c',
   'records/storage_reports.c', 'records/storage_return.c',
-  'records/upgrade.c', 'records/work.c', 'tables/host.c',
+  'records/upgrade.c', 'records/work.c', 'records/work_choices.c', 'tables/host.c',
   'tables/host_rows.c', 'tables/list_query.c', 'tables/notification.c',
   'tables/notification_rows.c', 'tables/notification_status.c', 'tables/queue_rows.c',
   'tables/rows.c', 'tables/segment.c', 'tables/segment_rows.c', 'tables/vmove.c',
@@ -67,6 +67,7 @@ foreach name : [
     'records/requests',
     'records/storage_reports', 'records/storage_return',
     'records/upgrade', 'tables/host', 'tables/host_rows',
+    'records/work_choices',
     'tables/list_query', 'tables/notification', 'tables/notification_rows', 'tables/queue_rows',
     'tables/segment', 'tables/segment_rows', 'tables/vmove', 'tables/vmove_rows']
   place = name.split('/')

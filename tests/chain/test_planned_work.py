@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A drain and the move back, with Nova's own live migrations."""
+"""A drain and the move back, with Nova's own migrations."""
 import contextlib
+import time
 
 import pytest
 
 from kit.host import wait_until
 from kit.real_chain.chain import LIMIT_S
-from kit.real_chain.chain_instance import RUNNING, Instance
+from kit.real_chain.chain_instance import OFF, RUNNING, Instance
 from kit.real_chain.least_privilege import least_privileged
 
 pytestmark = pytest.mark.full
@@ -48,3 +49,69 @@ def test_a_drain_waits_for_an_instance_that_is_arriving(chain):
         assert instance.record.host != "cmp2" and instance.disk.writer() == writer
         chain.masakari.manage("host", "return", "cmp2")
         chain.wait_in_service("cmp2")
+
+
+def live_migrations(chain, instance):
+    return [each["status"] for each in chain.admin.get(
+        f"/os-migrations?migration_type=live-migration&instance_uuid={instance.id}")["migrations"]]
+
+
+def test_no_instance_goes_to_a_host_on_maintenance(chain):
+    """The scheduler prefers cmp1, which is empty and enabled in Nova."""
+    with Instance(chain, "web", "cmp2") as web, Instance(chain, "ballast", "cmp3"):
+        chain.masakari.manage("host", "maintenance", "cmp1", "on")
+        try:
+            chain.masakari.manage("host", "drain", "cmp2")
+            assert [host for host, _ in web.qemus()] == ["cmp3"]
+        finally:
+            chain.masakari.manage("host", "maintenance", "cmp1", "off")
+        chain.masakari.manage("host", "return", "cmp2")
+        chain.wait_in_service("cmp2")
+
+
+def test_the_time_in_novas_queue_does_not_count(chain):
+    """An operator's own migration hangs, as its target is frozen, and holds the queue of cmp2."""
+    limit_s = 30
+
+    def restart_engine(options):
+        chain.masakari.options["planned_work"] = options
+        chain.engine.stop()
+        chain.engine = chain.masakari.engine()
+
+    with (Instance(chain, "first", "cmp2") as first, Instance(chain, "queued", "cmp2") as queued,
+          contextlib.ExitStack() as stack):
+        stack.callback(restart_engine, {})
+        restart_engine({"migration_timeout": limit_s})
+        first.request("os-migrateLive", {"host": "cmp1", "block_migration": "auto"}, as_admin=True)
+        wait_until(lambda: live_migrations(chain, first) == ["preparing"], LIMIT_S, "its turn",
+                   0.02)
+        with chain.hosts["cmp1"].frozen("nova-compute"):
+            chain.masakari.manage("host", "drain", "cmp2", "--target", "cmp3", "--no-wait")
+            wait_until(lambda: live_migrations(chain, queued) == ["queued"], LIMIT_S, "the queue")
+            time.sleep(limit_s + 5)
+            assert live_migrations(chain, queued) == ["queued"]
+        chain.masakari.manage("work", "follow", "cmp2")
+        assert live_migrations(chain, queued) == ["completed"]
+        chain.masakari.manage("host", "return", "cmp2")
+        chain.wait_in_service("cmp2")
+
+
+@pytest.mark.parametrize("account", [
+    pytest.param(contextlib.nullcontext, id="admin"),
+    pytest.param(least_privileged, id="least-privileged", marks=pytest.mark.current_openstack)])
+def test_cold_migrations_are_confirmed_and_the_return_starts_what_was_stopped(chain, account):
+    with (Instance(chain, "cold", "cmp2") as cold, Instance(chain, "off", "cmp2") as off,
+          Instance(chain, "stop", "cmp2") as stop, account(chain)):
+        off.stop()
+        chain.masakari.manage("host", "drain", "cmp2", "--move-stopped", "--target", "cmp3",
+                              "--instances", "cold=cold,stop=stop")
+        cold.wait_idle("active")
+        off.wait_idle("stopped")
+        assert [host for host, _ in cold.qemus()] == ["cmp3"]
+        assert (off.record.host, off.qemus(), stop.qemus()) == ("cmp3", [], [])
+
+        chain.masakari.manage("host", "return", "cmp2")
+        chain.wait_in_service("cmp2")
+        stop.settle(RUNNING)
+        cold.settle(RUNNING)
+        off.settle(OFF)

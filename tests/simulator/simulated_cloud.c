@@ -866,7 +866,9 @@ typedef enum {
     CHANGE_SERVICE,
     ADD_TO_AGGREGATE,
     MIGRATE,
-    ABORT_MIGRATION
+    ABORT_MIGRATION,
+    COLD_MIGRATE,
+    CONFIRM_MIGRATION
 } What;
 
 static const char *const names[] = {
@@ -882,6 +884,8 @@ static const char *const names[] = {
     [ADD_TO_AGGREGATE] = "add to the aggregate",
     [MIGRATE] = "migrate",
     [ABORT_MIGRATION] = "abort the migration of",
+    [COLD_MIGRATE] = "cold-migrate",
+    [CONFIRM_MIGRATION] = "confirm the migration of",
 };
 
 /* A request that changes something. */
@@ -901,10 +905,114 @@ find_no_host(void *data)
 
     sim_sleep(SECOND);
     if (!is_replaced(job)) {
-        last_action(job->server)->failed = true;
-        end_task(job->server, job->server->vm_state);
+        SimServer *server = job->server;
+        bool is_live = g_str_equal(server->task_state, "migrating");
+        bool breaks = is_live && cloud.neutron_away;
+
+        server->failure = breaks                       ? "ConnectFailure"
+                          : is_live && server->has_gpu ? "Migration pre-check error: PCI requests"
+                                                       : "No valid host was found.";
+        last_action(server)->failed = true;
+        end_task(server, breaks ? MSK_VM_ERROR : server->vm_state);
     }
 }
+
+static void
+cold_migrate_later(void *data)
+{
+    g_autofree Job *job = data;
+    SimServer *server = job->server;
+    bool runs = server->vm_state == MSK_VM_ACTIVE;
+
+    if (!wait_for_compute(job, cloud.evacuation_us)) {
+        return;
+    }
+    end_process(server);
+    sim_log("%s is cold-migrated to %s", server->uuid, job->target->name);
+    server->host = job->target;
+    server->claimed = NULL;
+    if (runs) {
+        spawn(server, job->target);
+    }
+    last_action(server)->done_us = nova_now_us();
+    set_state(server, MSK_VM_RESIZED);
+    server->is_off = !runs;
+}
+
+static bool
+cold_migrate(SimServer *server, SimHost *wanted, GError **error)
+{
+    SimHost *target = choose_host(server, wanted);
+
+    if (server->task_state != NULL ||
+        (server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_STOPPED)) {
+        return refuse(error, MSK_ERROR_CONFLICT, "it cannot be migrated in its present state");
+    }
+    if (server->copies != 0 && !server->may_be_stopped) {
+        sim_fail("request to cold-migrate %s, which no plan has shown", server->uuid);
+    }
+    record(server, "migrate", true, true);
+    server->task_state = "resize_migrating";
+    server->claimed = target;
+    begin_job(server, target != NULL ? cold_migrate_later : find_no_host, (Job){.target = target});
+    return true;
+}
+
+static bool
+confirm_migration(SimServer *server, GError **error)
+{
+    if (server->vm_state != MSK_VM_RESIZED) {
+        return refuse(error, MSK_ERROR_CONFLICT, "it is not resized");
+    }
+    if (!last_action(server)->ours) {
+        sim_fail("request to confirm the resize that the owner of %s has asked for", server->uuid);
+    }
+    record(server, "confirmResize", true, true);
+    set_state(server, server->is_off ? MSK_VM_STOPPED : MSK_VM_ACTIVE);
+    return true;
+}
+
+void
+sim_follow_drain(SimServer *server, bool is_start)
+{
+    if (is_start && server->is_stopped_by_drain) {
+        server->wish = SIM_WISH_ON;
+        server->is_stopped_by_drain = false;
+    } else if (!is_start && server->may_be_stopped && server->wish == SIM_WISH_ON) {
+        server->wish = SIM_WISH_OFF;
+        server->is_stopped_by_drain = true;
+    }
+}
+
+bool
+sim_is_copying(const SimServer *server)
+{
+    return server->never_converges ||
+           sim_now_us() - server->copy_began_us < (int64_t) server->copy_s * SECOND;
+}
+
+/* Each of its processors comes with a GiB. A guest that never converges keeps a tenth dirty. */
+MskMigrationProgress
+sim_copy_progress(const SimServer *server)
+{
+    uint64_t total_bytes = (uint64_t) server->size << 30;
+    uint64_t copied_s = (uint64_t) ((sim_now_us() - server->copy_began_us) / SECOND);
+    uint64_t left_s = server->copy_s - MIN(copied_s, server->copy_s);
+
+    return (MskMigrationProgress){
+        .phase = MSK_PHASE_COPYING,
+        .memory_total_bytes = total_bytes,
+        .memory_left_bytes = MAX(total_bytes / MAX(server->copy_s, 1) * left_s,
+                                 server->never_converges ? total_bytes / 10 + copied_s % 7 : 0)};
+}
+
+static bool
+is_in_status(const SimServer *server, const char *status)
+{
+    return server->migrating_to != NULL && g_strcmp0(server->live_migration.status, status) == 0;
+}
+
+#define POST_COPY "running (post-copy)"
 
 /* Nova accepts the request before its scheduler and both hosts have checked it. */
 static bool
@@ -915,7 +1023,11 @@ migrate(SimServer *server, SimHost *wanted, GError **error)
     if (server->task_state != NULL || server->vm_state != MSK_VM_ACTIVE) {
         return refuse(error, MSK_ERROR_CONFLICT, "it cannot be migrated in its present state");
     }
-    if (target != NULL && can_work(server->host) && target->n_beats_to_boot == 0) {
+    if (server->has_sev) {
+        return refuse(error, MSK_ERROR_CONFLICT, "not supported for SEV-enabled instance");
+    }
+    if (target != NULL && can_work(server->host) && target->n_beats_to_boot == 0 &&
+        !server->has_gpu && !cloud.neutron_away) {
         sim_migrate(server, target);
     }
     if (server->task_state == NULL) {
@@ -931,7 +1043,8 @@ static bool
 abort_live_migration(SimServer *server, GError **error)
 {
     if (server->migrating_to == NULL || server->evacuating ||
-        g_strcmp0(server->task_state, "migrating") != 0 || !can_work(server->host)) {
+        g_strcmp0(server->task_state, "migrating") != 0 || !can_work(server->host) ||
+        is_in_status(server, POST_COPY)) {
         return refuse(error, MSK_ERROR_CONFLICT, "it has no migration");
     }
     server->job++;
@@ -950,8 +1063,10 @@ carry_out(const Request *request, GError **error)
         return refuse(error, MSK_ERROR_NOT_FOUND, "there is no such server");
     }
     if (server != NULL && request->what >= MIGRATE) {
-        return request->what == MIGRATE ? migrate(server, request->host, error)
-                                        : abort_live_migration(server, error);
+        return request->what == MIGRATE             ? migrate(server, request->host, error)
+               : request->what == COLD_MIGRATE      ? cold_migrate(server, request->host, error)
+               : request->what == CONFIRM_MIGRATION ? confirm_migration(server, error)
+                                                    : abort_live_migration(server, error);
     }
     if (server != NULL && request->what >= RESET && server->by_hand_us != 0 &&
         sim_now_us() - server->by_hand_us < SIM_RACE_US) {
@@ -1028,6 +1143,8 @@ carry_out(const Request *request, GError **error)
         return true;
     case MIGRATE:
     case ABORT_MIGRATION:
+    case COLD_MIGRATE:
+    case CONFIRM_MIGRATION:
         break;
     }
     g_assert_not_reached();
@@ -1098,6 +1215,9 @@ request(MskComputeCall *call, Request *request, GError **error)
     const char *whom = request->server != NULL ? request->server->uuid : request->host->name;
     g_autofree char *what = g_strdup_printf("%s %s", names[request->what], whom);
 
+    if (request->server != NULL && (request->what == STOP || request->what == START)) {
+        sim_follow_drain(request->server, request->what == START);
+    }
     if (request->server != NULL && request->what == EVACUATE) {
         if (request->server->is_evacuation_lost) {
             request->server->lost_on = request->server->claimed;
@@ -1176,6 +1296,9 @@ describe(SimServer *server)
     g_hash_table_insert(self->metadata, g_strdup("HA_Enabled"),
                         g_strdup(server->ha_enabled ? "True" : "False"));
     self->demands.vtpm = self->demands.owners_secret = server->has_vtpm;
+    self->demands.passthrough = server->has_gpu;
+    self->demands.encrypted_memory = server->has_sev;
+    self->fault = g_strdup(server->vm_state == MSK_VM_ERROR ? server->failure : NULL);
     self->has_never_run = server->has_never_run;
     if (server->is_excluded) {
         g_hash_table_insert(self->metadata, g_strdup("HA_Exclude"), g_strdup("True"));
@@ -1632,6 +1755,36 @@ list_live_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCal
 }
 
 static bool
+get_progress(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call, const char *uuid,
+             MskMigrationProgress *ret, GError **error)
+{
+    const SimServer *server = sim_find_server(uuid);
+    SimFault fault;
+
+    if (!begin_read("read the progress", &fault, error) || !end_read(fault, error)) {
+        return false;
+    }
+    *ret = is_in_status(server, "running")  ? sim_copy_progress(server)
+           : is_in_status(server, "queued") ? (MskMigrationProgress){.phase = MSK_PHASE_QUEUED}
+                                            : (MskMigrationProgress){0};
+    return true;
+}
+
+static bool
+get_failure(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call, const char *uuid,
+            G_GNUC_UNUSED const char *request_id, char **ret, GError **error)
+{
+    const SimServer *server = sim_find_server(uuid);
+    SimFault fault;
+
+    if (!begin_read("read the events", &fault, error) || !end_read(fault, error)) {
+        return false;
+    }
+    *ret = g_strdup(last_action(server)->failed ? server->failure : NULL);
+    return true;
+}
+
+static bool
 is_start_queued(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
                 const char *uuid, bool *ret, GError **error)
 {
@@ -1751,8 +1904,26 @@ migrate_server(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskSe
     Request wanted = {
         .what = MIGRATE, .server = sim_find_server(ref->uuid), .host = sim_find_host(target)};
 
+    check_migration(wanted.server,
+                    wanted.host != NULL ? wanted.host : choose_host(wanted.server, NULL));
+    return request(call, &wanted, error);
+}
+
+static bool
+cold_migrate_server(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const char *uuid,
+                    const char *target, GError **error)
+{
+    Request wanted = {
+        .what = COLD_MIGRATE, .server = sim_find_server(uuid), .host = sim_find_host(target)};
+
     check_migration(wanted.server, wanted.host);
     return request(call, &wanted, error);
+}
+
+static bool
+confirm(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const char *uuid, GError **error)
+{
+    return change_server(call, CONFIRM_MIGRATION, uuid, error);
 }
 
 static bool
@@ -1782,6 +1953,10 @@ sim_compute_new(void)
         .is_running = is_running,
         .find_live_migration = find_live_migration,
         .list_live_migrations = list_live_migrations,
+        .get_progress = get_progress,
+        .get_failure = get_failure,
+        .cold_migrate = cold_migrate_server,
+        .confirm_migration = confirm,
         .has_share = has_share,
         .is_start_queued = is_start_queued,
         .evacuate = evacuate_server,
@@ -2041,6 +2216,20 @@ sim_snapshot(SimServer *server)
     begin_job(server, snapshot_later, (Job){0});
 }
 
+static bool
+is_behind_another(const SimServer *server)
+{
+    for (unsigned i = 0; cloud.queues_migrations && i < cloud.n_servers; i++) {
+        const SimServer *other = &cloud.servers[i];
+
+        if (other != server && other->host == server->host &&
+            (is_in_status(other, "running") || is_in_status(other, POST_COPY))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Nova takes a source whose QEMU process is gone for a migration that has completed. */
 static void
 migrate_later(void *data)
@@ -2048,9 +2237,20 @@ migrate_later(void *data)
     g_autofree Job *job = data;
     SimServer *server = job->server;
 
+    while (!is_replaced(job) && is_in_status(server, "queued")) {
+        sim_sleep(SECOND);
+        if (!is_replaced(job) && !is_behind_another(server)) {
+            set_migration(&server->live_migration, "running");
+        }
+    }
+    server->copy_began_us = sim_now_us();
     do {
         sim_sleep(cloud.evacuation_us);
-    } while (server->never_converges && !is_replaced(job) && !server->host->off &&
+        if (server->has_post_copy && !is_replaced(job) &&
+            sim_now_us() - server->copy_began_us >= 10 * SECOND) {
+            set_migration(&server->live_migration, POST_COPY);
+        }
+    } while (sim_is_copying(server) && !is_replaced(job) && !server->host->off &&
              can_work(job->target));
     if (is_replaced(job) || server->host->off) {
         return;
@@ -2096,7 +2296,7 @@ sim_migrate(SimServer *server, SimHost *target)
     }
     sim_log("%s begins to be migrated to %s", server->uuid, target->name);
     record(server, "live-migration", true, false);
-    open_live_migration(server, target, "running");
+    open_live_migration(server, target, is_behind_another(server) ? "queued" : "running");
     server->migrating_to = target;
     server->task_state = "migrating";
     check_copies(server);

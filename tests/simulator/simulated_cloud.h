@@ -144,6 +144,9 @@ typedef struct {
     unsigned slots;   /* that it takes of a host's; 0: one */
     bool is_excluded; /* by its metadata */
     bool has_vtpm;
+    bool has_gpu; /* Nova accepts its live migration, and fails that later */
+    bool has_sev;
+    unsigned n_snapshots; /* in libvirt */
     bool has_share;
     bool has_never_run;
     bool has_autostart;
@@ -168,6 +171,12 @@ typedef struct {
     unsigned n_refused_stops;
     unsigned n_refused_starts;
     bool never_converges; /* its live migration goes on until it is aborted */
+    unsigned copy_s;      /* that its live migration takes, with steady progress; 0: a moment */
+    bool has_post_copy;   /* that migration cannot be aborted after its first ten seconds */
+    int64_t copy_began_us;
+    const char *failure; /* (static) (nullable) of its last action, as the events show it */
+    bool may_be_stopped; /* the operator's plan of a drain says so */
+    bool is_stopped_by_drain;
     bool ignores_stops;
     bool ignores_starts;
     unsigned n_flaps;           /* so many starts are followed by a crash */
@@ -211,6 +220,8 @@ typedef struct {
     unsigned n_servers;
     GPtrArray *migrations;     /* MskMigration, the newest first */
     bool away;                 /* it does not answer */
+    bool neutron_away;         /* a live migration then puts its server into error */
+    bool queues_migrations;    /* a host runs one live migration at a time */
     bool bus_down;             /* no nova-compute can report */
     bool cell_silent;          /* the database of a cell does not answer, see sim_is_silent() */
     bool other_cell_hangs;     /* so each list waits for its time-out */
@@ -294,6 +305,13 @@ void sim_hand_over(SimServer *server, SimHost *target);
 void sim_resize(SimServer *server);                   /* nobody confirms it for a while */
 void sim_evacuate(SimServer *server);                 /* by an operator */
 void sim_migrate(SimServer *server, SimHost *target); /* live */
+/** sim_is_copying: whether its live migration needs more time. */
+bool sim_is_copying(const SimServer *server);
+/** sim_copy_progress: of a live migration that runs. */
+MskMigrationProgress sim_copy_progress(const SimServer *server);
+/** sim_follow_drain: before an engine's request. While a drain that may do so keeps the server off,
+ *  that counts as its wish. */
+void sim_follow_drain(SimServer *server, bool is_start);
 /** sim_migrate_without_task: as after a restart of nova-compute; it begins after 40 s. */
 void sim_migrate_without_task(SimServer *server, SimHost *target);
 

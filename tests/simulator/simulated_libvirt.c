@@ -25,6 +25,7 @@ typedef struct {
     MskStopReason stop_reason;
     MskAutostart autostart;
     bool is_transient; /* it does not survive a boot */
+    unsigned n_snapshots;
 } Domain;
 
 static Domain domains[SIM_MAX_SERVERS][SIM_MAX_HOSTS];
@@ -113,6 +114,7 @@ sim_libvirt_begin(void)
         server->last_ran_on = server->host;
         owners[i].definition = 1;
         domain->definition = 1;
+        domain->n_snapshots = server->n_snapshots;
         domain->vm_state = server->vm_state;
     }
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
@@ -390,6 +392,12 @@ undefine(const Request *request, GError **error)
         return refuse(error, MSK_ERROR_CONFLICT, "it runs");
     }
     *domain = (Domain){0};
+    for (unsigned i = 0, n_kept = 0; n_kept < server->n_snapshots; i++) {
+        if (i == cloud.n_hosts) {
+            sim_fail("no host has the snapshots of %s any more", server->uuid);
+        }
+        n_kept = domain_of(server, &cloud.hosts[i])->n_snapshots;
+    }
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         if (has_newest(server, &cloud.hosts[i]) || server->wish == SIM_WISH_OTHER ||
             server->wish == SIM_WISH_DELETED) {
@@ -411,6 +419,7 @@ migrate(const Request *request)
         sim_fail("request to migrate %s, which its owner has paused", server->uuid);
     }
     if (server->copies == bit(request->host) && !target->libvirtd_down && !target->full &&
+        server->n_snapshots == 0 &&
         !sim_exempt_if(server->storage_failed_on != NULL, SIM_EXEMPT_MIGRATION_AFTER_IO_ERROR) &&
         sim_is_right(server)) {
         sim_guest_migrate(server, request->target, true);
@@ -451,7 +460,9 @@ carry_out(const Request *request, GError **error)
         request->server->resumed_us = sim_now_us();
         return true;
     case DEFINE:
-        return define(request);
+        return request->server->no_valid_host
+                   ? refuse(error, MSK_ERROR_INTERNAL, "its disk is missing there")
+                   : define(request);
     case UNDEFINE:
         return undefine(request, error);
     case SET_AUTOSTART:
@@ -569,6 +580,9 @@ request(MskComputeCall *call, Request request, GError **error)
     g_autofree char *what = g_strdup_printf("%s %s on %s", names[request.what],
                                             request.server->uuid, request.host->name);
 
+    if (request.what == SHUT_DOWN || request.what == START) {
+        sim_follow_drain(request.server, request.what == START);
+    }
     check_wishes(&request);
     SimFault fault = sim_begin_call(what);
     g_autoptr(GError) reason = NULL;
@@ -837,7 +851,44 @@ get_migration(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskSer
         return false;
     }
     ret->is_under_way = server->migrating_to != NULL && server->host == host;
+    ret->progress = ret->is_under_way ? sim_copy_progress(server) : (MskMigrationProgress){0};
     return end_read(host, fault, error);
+}
+
+/* The definition of each is its number. */
+static GPtrArray *
+list_snapshots(G_GNUC_UNUSED MskCompute *self, MskComputeCall *call, const MskServerRef *ref,
+               GError **error)
+{
+    const SimHost *host = sim_find_host(ref->host);
+    g_autoptr(GPtrArray) answer =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_domain_snapshot_free);
+    SimFault fault;
+
+    if (!begin_read(call, host, "list snapshots", &fault, error)) {
+        return NULL;
+    }
+    for (unsigned i = 1; i <= domain_of(sim_find_server(ref->uuid), host)->n_snapshots; i++) {
+        const MskDomainSnapshot snapshot = {.definition = g_strdup_printf("%u", i)};
+
+        g_ptr_array_add(answer, g_memdup2(&snapshot, sizeof snapshot));
+    }
+    return end_read(host, fault, error) ? g_steal_pointer(&answer) : NULL;
+}
+
+static bool
+define_snapshot(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
+                const MskServerRef *ref, const MskDomainSnapshot *snapshot, GError **error)
+{
+    const SimHost *host = sim_find_host(ref->host);
+    Domain *domain = domain_of(sim_find_server(ref->uuid), host);
+
+    if (!reach(host, error)) {
+        return false;
+    }
+    domain->n_snapshots =
+        MAX(domain->n_snapshots, (unsigned) strtoul(snapshot->definition, NULL, 10));
+    return true;
 }
 
 static void
@@ -857,6 +908,8 @@ sim_libvirt_new(void)
         .set_autostart = set_autostart,
         .shut_down_guest = shut_down_guest,
         .get_migration = get_migration,
+        .list_snapshots = list_snapshots,
+        .define_snapshot = define_snapshot,
     };
     static const MskComputeDriver driver = {
         .name = "libvirt",
@@ -1018,9 +1071,10 @@ migrate_later(void *data)
     SimHost *source = server->host;
     Domain *domain = domain_of(server, source);
 
+    server->copy_began_us = sim_now_us();
     do {
         sim_sleep(MIGRATE_US);
-    } while (server->never_converges && !is_replaced(job) && !source->off && !job->target->off);
+    } while (sim_is_copying(server) && !is_replaced(job) && !source->off && !job->target->off);
     server->migrating_to = NULL;
     if (is_replaced(job) || server->copies != bit(source) || source->off || job->target->off) {
         return;

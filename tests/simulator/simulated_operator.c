@@ -154,12 +154,57 @@ sim_end_maintenance(const SimHost *host)
     return run("maintenance off", end_maintenance, host);
 }
 
+/* For the next work of a host that is ordered. */
+static MskWorkChoices choices;
+
+void
+sim_choose(const char *word)
+{
+    const char *value = strchr(word, '=') != NULL ? strchr(word, '=') + 1 : NULL;
+
+    if (g_str_has_prefix(word, "method=")) {
+        g_assert_true(msk_work_choices_parse_method(&choices, value, NULL));
+    } else if (g_str_has_prefix(word, "unmovable=")) {
+        g_assert_true(msk_work_choices_parse_fallbacks(&choices, value, NULL));
+    } else if (g_str_has_prefix(word, "instances=")) {
+        g_assert_true(msk_work_choices_parse_instances(&choices, value, NULL));
+    } else if (g_str_has_prefix(word, "target=")) {
+        choices.target = g_strdup(value);
+    } else if (g_str_equal(word, "only-starts")) {
+        choices.only_starts = true;
+    } else {
+        g_assert_cmpstr(word, ==, "move-stopped");
+        choices.moves_stopped = true;
+    }
+}
+
+/* Only these may lose their process. */
+static void
+read_plan(const MskWork *work)
+{
+    for (unsigned i = 0; i < work->steps->len; i++) {
+        const MskWorkStep *step = g_ptr_array_index(work->steps, i);
+        g_autofree char *text = msk_step_text(step);
+
+        sim_log("the plan says: %s", text);
+        if (strstr(text, "shut down") != NULL || strstr(text, "cold-migrated") != NULL) {
+            sim_find_server(step->instance_uuid)->may_be_stopped = true;
+        }
+    }
+}
+
 static bool
 order(const MskOperator *who, const MskHostRecord *status, MskWorkKind kind, GError **error)
 {
     g_autoptr(MskWork) wanted = msk_work_new(kind, status->host, USER);
-    g_autoptr(MskWork) work = msk_prepare_work(who, wanted, false, error);
 
+    wanted->choices = choices;
+    choices = (MskWorkChoices){0};
+    g_autoptr(MskWork) work = msk_prepare_work(who, wanted, error);
+
+    if (work != NULL) {
+        read_plan(work);
+    }
     return work != NULL && msk_check_plan(work, error) && msk_order_work(who, work, error);
 }
 
@@ -198,7 +243,7 @@ order_for_server(const MskOperator *who, const MskHostRecord *status, GError **e
     g_autoptr(MskWork) wanted = msk_work_new(request.kind, status->host, USER);
 
     (void) msk_work_add_step(wanted, action, request.uuid, request.uuid, status->host->name);
-    g_autoptr(MskWork) work = msk_prepare_work(who, wanted, false, error);
+    g_autoptr(MskWork) work = msk_prepare_work(who, wanted, error);
 
     return work != NULL && msk_check_plan(work, error) && msk_order_work(who, work, error);
 }
@@ -254,6 +299,27 @@ bool
 sim_cancel_work(const SimHost *host)
 {
     return run("work cancel", cancel_work, host);
+}
+
+static bool
+write_work(MskRecordChange *change, void *work)
+{
+    change->work = work;
+    return true;
+}
+
+void
+sim_restore_work(const SimHost *host, int64_t after_us)
+{
+    const MskRecoveryContext context = {.store = sim_store()};
+    g_autoptr(MskWork) backup = sim_last_work(host);
+    g_autoptr(GError) refused = NULL;
+
+    sim_sleep(after_us);
+    sim_log("the work of %s is restored from a backup", host->name);
+    g_assert_true(msk_operator_change(&(MskOperator){.context = &context, .actor.name = USER},
+                                      &(MskRecordScope){.host_uuid = backup->host_uuid}, host->name,
+                                      write_work, backup, &refused, NULL));
 }
 
 MskWork *

@@ -167,6 +167,10 @@ bool sim_return(const SimHost *host);
 bool sim_begin_maintenance(const SimHost *host); /* host maintenance HOST on */
 bool sim_end_maintenance(const SimHost *host);
 bool sim_drain(const SimHost *host);
+/** sim_choose: @word: an option of the next drain or move back, such as "method=cold". */
+void sim_choose(const char *word);
+/** sim_restore_work: the row of its last work is written back later, as from a backup. */
+void sim_restore_work(const SimHost *host, int64_t after_us);
 /** sim_order_for_server: `instance stop`, `instance start` or `instance move`. */
 bool sim_order_for_server(const SimServer *server, MskWorkKind kind);
 bool sim_move_back(const SimHost *host); /* host return --move-back */

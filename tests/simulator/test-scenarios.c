@@ -523,7 +523,7 @@ cancel_restart(const char *name)
     sim_excuse_by_operator(sim_find_server(name), SIM_EXEMPT_CANCELLED);
 }
 
-/* @words: <command> [<host> [refused] | <server> [refused] | <seconds>] */
+/* @words: <command> [<host> [<option>...] [refused] | <server> [refused] | <seconds>] */
 static void
 run_command(char **words)
 {
@@ -546,9 +546,14 @@ run_command(char **words)
 
     for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
         if (strcmp(words[0], commands[i].name) == 0) {
+            char **rest = words + 2;
+
+            for (; *rest != NULL && !g_str_equal(*rest, "refused"); rest++) {
+                sim_choose(*rest);
+            }
             bool is_refused = !commands[i].func(sim_find_host(words[1]));
 
-            if (is_refused != (words[2] != NULL)) {
+            if (is_refused != (*rest != NULL)) {
                 sim_fail("%s is %s", words[0], is_refused ? "refused" : "not refused");
             }
             return;
@@ -616,6 +621,20 @@ keep_unlisted(char **words)
     }
 }
 
+/* @words: <host> <server> <words that the line of its step has>... */
+static void
+check_step(char **words)
+{
+    g_autoptr(MskWork) work = sim_last_work(sim_find_host(words[0]));
+    const MskWorkStep *step = work != NULL ? msk_work_find_step(work, words[1]) : NULL;
+    g_autofree char *text = step != NULL ? msk_step_text(step) : g_strdup("none");
+    g_autofree char *wanted = g_strjoinv(" ", words + 2);
+
+    if (strstr(text, wanted) == NULL) {
+        sim_fail("the step of %s lacks '%s': %s", words[1], wanted, text);
+    }
+}
+
 /* A scenario does not end before these have been made. */
 static bool
 is_check(char **words)
@@ -677,11 +696,20 @@ happen(void *data)
         }
     } else if (strcmp(words[2], "expect-work") == 0) {
         g_autoptr(MskWork) work = sim_last_work(sim_find_host(words[3]));
-        const char *state = work != NULL ? msk_work_state_name(work->state) : "none";
+        const char *state = work == NULL ? "none"
+                            : work->is_stale && work->state == MSK_WORK_OPEN
+                                ? "stale"
+                                : msk_work_state_name(work->state);
 
         if (strcmp(state, words[4]) != 0) {
             sim_fail("the work of %s is %s, not %s", words[3], state, words[4]);
         }
+    } else if (strcmp(words[2], "expect-step") == 0) {
+        check_step(words + 3);
+    } else if (strcmp(words[3], "work-restored-after") == 0) {
+        sim_restore_work(sim_find_host(words[2]), duration(words[4]));
+    } else if (strcmp(words[2], "neutron") == 0) {
+        cloud.neutron_away = strcmp(words[3], "away") == 0;
     } else if (strcmp(words[2], "expect-runs") == 0) {
         if (sim_count_runs(words[3]) != strtoul(words[4], NULL, 10)) {
             sim_fail("program %s has run %u times", words[3], sim_count_runs(words[3]));
@@ -747,6 +775,9 @@ set_server(SimServer *server, const char *word)
                  {"forgotten-running", &server->is_forgotten_running},
                  {"nohost", &server->no_valid_host},
                  {"never-converges", &server->never_converges},
+                 {"post-copy", &server->has_post_copy},
+                 {"gpu", &server->has_gpu},
+                 {"sev", &server->has_sev},
                  {"share", &server->has_share},
                  {"never-ran", &server->has_never_run},
                  {"ignores-stops", &server->ignores_stops},
@@ -756,6 +787,8 @@ set_server(SimServer *server, const char *word)
         unsigned *number;
     } numbers[] = {{"size=", &server->size},
                    {"slots=", &server->slots},
+                   {"copies=", &server->copy_s},
+                   {"snapshots=", &server->n_snapshots},
                    {"forgotten=", &server->n_forgotten},
                    {"flaps=", &server->n_flaps},
                    {"refuses-stops=", &server->n_refused_stops},
@@ -965,6 +998,8 @@ read_line(char **words)
         plan.n_checks += is_check(words) ? 1 : 0;
     } else if (strcmp(word, "report") == 0) {
         plan.report = words;
+    } else if (strcmp(word, "migration-queue") == 0) {
+        cloud.queues_migrations = true;
     } else if (strcmp(word, "migration-errs") == 0) {
         cloud.migration_errs = true;
     } else if (strcmp(word, "loses-arrivals") == 0) {

@@ -220,6 +220,20 @@ ask(MskRecovery *recovery, const MskAct *act, MskComputeCall *ret_call, GError *
 /* ---- the acts ---------------------------------------------------------------------------- */
 
 static bool
+define(MskCompute *compute, const MskAct *act, const MskServerRef *ref, MskComputeCall *call,
+       GError **error)
+{
+    bool is_done = msk_compute_define_guest(compute, call, ref, act->definition, error);
+
+    /* These start nothing, and there can be more of them than the deadline has time for. */
+    for (unsigned i = 0; is_done && act->snapshots != NULL && i < act->snapshots->len; i++) {
+        call->until_us = 0;
+        is_done = msk_compute_define_snapshot(compute, call, ref, act->snapshots->pdata[i], error);
+    }
+    return is_done;
+}
+
+static bool
 send(MskCompute *compute, const MskAct *act, const char *own_host, MskComputeCall *call,
      GError **error)
 {
@@ -242,7 +256,7 @@ send(MskCompute *compute, const MskAct *act, const char *own_host, MskComputeCal
     case MSK_ACT_EVACUATE:
         return msk_compute_evacuate(compute, call, uuid, act->place, error);
     case MSK_ACT_DEFINE:
-        return msk_compute_define_guest(compute, call, &ref, act->definition, error);
+        return define(compute, act, &ref, call, error);
     case MSK_ACT_UNDEFINE:
         return msk_compute_undefine_guest(compute, call, &ref, error);
     case MSK_ACT_DISCARD_SAVE:
@@ -253,6 +267,10 @@ send(MskCompute *compute, const MskAct *act, const char *own_host, MskComputeCal
         return msk_compute_migrate_server(compute, call, &ref, act->target, error);
     case MSK_ACT_ABORT_MIGRATION:
         return msk_compute_abort_migration(compute, call, &ref, error);
+    case MSK_ACT_COLD_MIGRATE:
+        return msk_compute_cold_migrate(compute, call, uuid, act->target, error);
+    case MSK_ACT_CONFIRM_MIGRATION:
+        return msk_compute_confirm_migration(compute, call, uuid, error);
     }
     g_assert_not_reached();
 }
@@ -356,7 +374,17 @@ typedef struct {
 static bool
 is_inbound(const WorkPermit *self)
 {
-    return self->claim->work->kind == MSK_WORK_MOVE_BACK && self->step->action == MSK_STEP_MIGRATE;
+    return self->claim->work->kind == MSK_WORK_MOVE_BACK && self->step->target != NULL;
+}
+
+/* Returns: (nullable) the host besides that of the work which the act concerns. */
+static const char *
+other_host(const WorkPermit *self)
+{
+    const MskWorkStep *step = self->step;
+    const char *other = is_inbound(self) ? step->source : step->target;
+
+    return step->action != MSK_STEP_START || msk_step_host(step) == other ? other : NULL;
 }
 
 /* A step has names, and on plain KVM hosts one that no host has leads to the default daemon. */
@@ -368,10 +396,11 @@ rule_by_names(const WorkPermit *self, const MskRecordChange *change)
     MskPlaced placed = change->placement.placed;
 
     if (g_strcmp0(is_inbound(self) ? step->target : step->source, change->host->host->name) != 0 ||
-        (has_placements && step->target != NULL && change->place == NULL)) {
+        (has_placements && other_host(self) != NULL && change->place == NULL)) {
         return forbid("one of its hosts was renamed or removed");
     }
-    if (step->target == NULL && placed != MSK_PLACED_HERE && placed != MSK_PLACED_NOWHERE) {
+    if ((step->target == NULL || step->action == MSK_STEP_START) && placed != MSK_PLACED_HERE &&
+        placed != MSK_PLACED_NOWHERE) {
         return forbid("its record names another host, or it was deleted");
     }
     return (MskRuling){.kind = MSK_ALLOWED};
@@ -398,12 +427,14 @@ decide_work(MskRecordChange *change, MskWork *work, void *data)
     if (self->is_cleanup) {
         return true;
     }
-    if (step != NULL && is_inbound(self)) {
+    if (step != NULL && step->action == MSK_STEP_START) {
+        facts.source = change->place != NULL ? change->place : change->host;
+        facts.target = step->is_undone ? NULL : facts.source;
+        facts.instance = change->place != NULL ? change->instance_there : change->instance;
+    } else if (step != NULL && is_inbound(self)) {
         facts.source = change->place;
         facts.target = change->host;
         facts.instance = change->instance_there;
-    } else if (step != NULL && step->action == MSK_STEP_START) {
-        facts.target = change->host;
     }
     self->ruling = msk_rule_work(&facts);
     if (self->ruling.kind == MSK_ALLOWED && step != NULL) {
@@ -426,7 +457,7 @@ ask_for_work(WorkPermit *self, GError **error)
 
     if (step != NULL) {
         scope.instance_uuid = step->instance_uuid;
-        scope.place = is_inbound(self) ? step->source : step->target;
+        scope.place = other_host(self);
         scope.placement_of =
             self->claim->job->context->host_backend->has_placements ? step->instance_uuid : NULL;
     }
@@ -459,8 +490,9 @@ msk_work_act(const MskWorkClaim *claim, MskWorkStep *step, const MskAct *act,
         return result;
     }
     step->state = MSK_STEP_ONGOING;
-    return send(claim->job->context->compute, act, step->source, ret_call, error) ? MSK_ACT_SENT
-                                                                                  : MSK_ACT_FAILED;
+    return send(claim->job->context->compute, act, msk_step_host(step), ret_call, error)
+               ? MSK_ACT_SENT
+               : MSK_ACT_FAILED;
 }
 
 typedef struct {

@@ -30,6 +30,8 @@ typedef enum {
     MSK_ACT_SHUT_DOWN, /* asks the guest */
     MSK_ACT_MIGRATE,
     MSK_ACT_ABORT_MIGRATION,
+    MSK_ACT_COLD_MIGRATE,
+    MSK_ACT_CONFIRM_MIGRATION,
 } MskActKind;
 
 typedef struct {
@@ -39,8 +41,9 @@ typedef struct {
     /* (nullable) The name of the host that carries it out, if that is not the recovery's own: where
      * the instance is now, or the target of its move. */
     const char *place;
-    const char *definition; /* of DEFINE */
-    const char *target;     /* (nullable) of MIGRATE */
+    const char *definition;     /* of DEFINE */
+    const GPtrArray *snapshots; /* (nullable) MskDomainSnapshot, of DEFINE */
+    const char *target;         /* (nullable) of MIGRATE and COLD_MIGRATE */
 
     /* The intent, for an engine that takes over. */
     const MskInstanceState *restart; /* (nullable) */

@@ -160,8 +160,8 @@ msk_is_in_other_work(const GPtrArray *open_work, const MskWork *own, const char 
         const MskWork *other = g_ptr_array_index(open_work, i);
         const MskWorkStep *step = msk_work_find_step(other, instance_uuid);
 
-        if (!g_str_equal(other->uuid, own->uuid) && step != NULL &&
-            step->state == MSK_STEP_ONGOING) {
+        if (!g_str_equal(other->uuid, own->uuid) && !other->is_stale && step != NULL &&
+            (step->state == MSK_STEP_ONGOING || msk_step_is_midway(step))) {
             return true;
         }
     }
@@ -173,7 +173,9 @@ msk_rule_work(const MskWorkFacts *facts)
 {
     const MskHostRecord *source = facts->source;
 
-    if (facts->work->cancelled_by != NULL) {
+    /* An instance that was shut down for a cold migration has to run again. */
+    if (facts->work->cancelled_by != NULL &&
+        (facts->step == NULL || !msk_step_is_midway(facts->step))) {
         return defer("it is being cancelled");
     }
     if (facts->work->is_automatic && rule_automatic_work(facts).kind != MSK_ALLOWED) {
@@ -185,7 +187,8 @@ msk_rule_work(const MskWorkFacts *facts)
     if (source != NULL && (msk_host_state_is_failed(source->state) || !msk_host_is_alive(source))) {
         return defer("its host is taken for dead");
     }
-    if (source != NULL && source->wish.maintenance && facts->work->kind == MSK_WORK_MOVE_BACK) {
+    if (source != NULL && source->wish.maintenance && facts->work->kind == MSK_WORK_MOVE_BACK &&
+        !facts->step->is_undone) {
         return forbid("its host is on maintenance");
     }
     if (facts->instance != NULL && facts->instance->state != MSK_AT_REST &&

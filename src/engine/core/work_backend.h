@@ -18,8 +18,9 @@ typedef enum {
     MSK_SEEN_BUSY,    /* a migration or another task is under way */
     MSK_SEEN_RUNNING, /* or paused */
     MSK_SEEN_OFF,
-    MSK_SEEN_CRASHED, /* and off */
-    MSK_SEEN_BROKEN,  /* in error, and perhaps still with a process */
+    MSK_SEEN_CRASHED,     /* and off */
+    MSK_SEEN_BROKEN,      /* in error, and perhaps still with a process */
+    MSK_SEEN_UNCONFIRMED, /* the step's cold migration waits for its confirmation */
     MSK_SEEN_ELSEWHERE,
     MSK_SEEN_GONE,
 } MskSeenKind;
@@ -48,17 +49,24 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskSeen, msk_seen_clear)
 #define MSK_PAUSED_OBSTACLE                                                                        \
     "it is paused, and QEMU can crash when it migrates a paused guest; resume it first"
 
+/* What can be done with an instance. The texts are (static) (nullable), for each MskDrainMethod. */
+typedef struct {
+    const char *obstacles[MSK_N_METHODS]; /* why it cannot work */
+    const char *doubts[MSK_N_METHODS];    /* why a move may fail; what a stop leads to */
+} MskMobility;
+
 typedef struct MskWorkBackend {
-    int64_t shortest_poll_us; /* between two calls of observe() */
+    int64_t shortest_poll_us;    /* between two calls of observe() */
+    int64_t patience_us_per_gib; /* with a migration that shows no progress */
+    bool migrates_cold;          /* with one request; otherwise that takes stages */
 
     /** residents: all instances of a host, whether or not they are protected. Those that have a
      *  process, or are about to, are marked should_run.
      *  Returns: (transfer full) (nullable) (element-type MskInstance) */
     GPtrArray *(*residents)(const MskRecoveryContext *context, const char *host, GError **error);
-    /** examine: fills in the step that moves one of them, and fails it if the instance is tied to
-     *  its host. */
+    /** examine: one of them, for its @step. @ret: (out) zeroed before. */
     void (*examine)(const MskRecoveryContext *context, const MskInstance *instance,
-                    MskWorkStep *step);
+                    MskWorkStep *step, MskMobility *ret);
 
     /** set_closed: (nullable) keeps new instances from a host, or undoes that. A host that an
      *  operator has closed stays as it is. */
@@ -66,14 +74,21 @@ typedef struct MskWorkBackend {
     /** is_closed: (nullable) whether the above has closed it, or with @by_anybody an operator.
      *  Returns: false if that is unknown. */
     bool (*is_closed)(const MskRecoveryContext *context, const char *host, bool by_anybody);
-    /** find_pending: for a drained host, which has no running instance left.
+    /** find_pending: for a drain that has no running instance left to move or stop.
      *  @waited_us: since the drain has found it so.
      *  Returns: (transfer full) (nullable) why one may be about to run there. */
-    char *(*find_pending)(const MskRecoveryContext *context, const char *host, int64_t waited_us);
+    char *(*find_pending)(const MskRecoveryContext *context, const MskWork *drain,
+                          int64_t waited_us);
 
     /** observe: @ret: (out) zeroed before. */
     void (*observe)(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret);
-    /** request: carries out the action of @step, with msk_work_act(). */
+    /** read_progress: of a migration whose instance is BUSY. @ret: (out) zeroed before. */
+    void (*read_progress)(const MskRecoveryContext *context, const MskWorkStep *step,
+                          MskMigrationProgress *ret);
+    /** explain: (nullable) for a request that was accepted, and has had no effect.
+     *  Returns: (transfer full) (nullable) the cause, if there is a better one than observe()'s. */
+    char *(*explain)(const MskRecoveryContext *context, const MskWorkStep *step);
+    /** request: carries out the action of @step, with msk_work_act(), or skips the step. */
     MskActResult (*request)(const MskWorkClaim *claim, MskWorkStep *step, MskComputeCall *ret_call,
                             GError **error);
     /** record: (nullable) makes the backend's own records follow a step that is done. */

@@ -173,15 +173,18 @@ msk_libvirt_residents(const MskRecoveryContext *context, const char *host, GErro
                                      .memory_mib = server->memory_mib,
                                      .autostart = guest->autostart};
 
-        g_ptr_array_add(instances, new_instance(&rules, msk_placement_copy(&record),
-                                                server->vm_state != MSK_VM_STOPPED));
+        MskInstance *instance =
+            new_instance(&rules, msk_placement_copy(&record), server->vm_state != MSK_VM_STOPPED);
+
+        instance->is_saved = guest->saved;
+        g_ptr_array_add(instances, instance);
     }
     return instances;
 }
 
 void
 msk_libvirt_examine(const MskRecoveryContext *context, const MskInstance *instance,
-                    MskWorkStep *step)
+                    MskWorkStep *step, MskMobility *ret)
 {
     const MskPlacement *record = instance->record;
     g_auto(MskInstanceRules) rules = msk_instance_rules(context->settings);
@@ -192,9 +195,15 @@ msk_libvirt_examine(const MskRecoveryContext *context, const MskInstance *instan
     judge_devices(&rules, &definition, &judged);
     step->has_autostart = record->autostart;
     if (judged.obstacle != MSK_REASON_NONE) {
-        msk_step_set(step, MSK_STEP_FAILED, msk_reason_type(judged.obstacle)->text);
+        ret->obstacles[MSK_METHOD_LIVE] = msk_reason_type(judged.obstacle)->text;
+        ret->obstacles[MSK_METHOD_COLD] = ret->obstacles[MSK_METHOD_LIVE];
+    } else if (instance->is_saved) {
+        ret->obstacles[MSK_METHOD_COLD] = "its memory is saved on its host; start it first";
     } else if (instance->should_run && definition.has_passthrough) {
-        msk_step_set(step, MSK_STEP_FAILED, "it has a passthrough device; detach that");
+        ret->obstacles[MSK_METHOD_LIVE] = "it has a passthrough device; detach that";
+        ret->doubts[MSK_METHOD_COLD] = "its target needs the same device at the same address";
+    } else if (definition.has_encrypted_memory) {
+        ret->obstacles[MSK_METHOD_LIVE] = "QEMU live-migrates no guest with encrypted memory";
     }
 }
 

@@ -4,8 +4,8 @@
 /* libvirt_survey: the inventory and the free memory of plain KVM hosts, in the planner's terms. The
  * record of an instance is its MskStoredGuest. */
 
+#include "engine/core/work_backend.h"
 #include "engine/plan/survey.h"
-#include "store/records/work.h"
 
 /* See MskHostBackend. */
 GPtrArray *msk_libvirt_instances(const MskRecoveryContext *context, MskComputeCall *call,
@@ -16,4 +16,4 @@ bool msk_libvirt_survey(const MskRecoveryContext *context, MskSurvey *survey, GE
 GPtrArray *msk_libvirt_residents(const MskRecoveryContext *context, const char *host,
                                  GError **error);
 void msk_libvirt_examine(const MskRecoveryContext *context, const MskInstance *instance,
-                         MskWorkStep *step);
+                         MskWorkStep *step, MskMobility *ret);

@@ -19,7 +19,7 @@ typedef struct {
     MskPlacements rows;
     const MskPlacement *placement; /* (nullable) */
     const MskKvmHost *home;        /* (nullable) which that names */
-    bool is_on_source;
+    bool is_on_source;             /* or on the target, for the start after a cold migration */
 } Known;
 
 static void
@@ -41,7 +41,7 @@ read_known(const MskRecoveryContext *context, const MskWorkStep *step, Known *re
     ret->placement = msk_placements_first(&ret->rows);
     ret->home =
         ret->placement != NULL ? msk_kvm_hosts_find(&ret->hosts, ret->placement->host_uuid) : NULL;
-    ret->is_on_source = ret->home != NULL && g_str_equal(ret->home->name, step->source);
+    ret->is_on_source = ret->home != NULL && g_str_equal(ret->home->name, msk_step_host(step));
     return true;
 }
 
@@ -61,8 +61,9 @@ static bool
 runs_on_target(const MskRecoveryContext *context, const MskWorkStep *step)
 {
     const MskServerRef ref = {.uuid = step->instance_uuid, .host = step->target};
-    g_autoptr(MskServer) server =
-        step->target != NULL ? msk_compute_get_server(context->compute, NULL, &ref, NULL) : NULL;
+    g_autoptr(MskServer) server = step->target != NULL && step->action != MSK_STEP_START
+                                      ? msk_compute_get_server(context->compute, NULL, &ref, NULL)
+                                      : NULL;
 
     return server != NULL &&
            (server->vm_state == MSK_VM_ACTIVE || server->vm_state == MSK_VM_PAUSED);
@@ -132,7 +133,7 @@ is_recorded_as_running(const MskRecoveryContext *context, const MskWorkStep *ste
 static void
 observe(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret)
 {
-    const MskServerRef ref = {.uuid = step->instance_uuid, .host = step->source};
+    const MskServerRef ref = {.uuid = step->instance_uuid, .host = msk_step_host(step)};
     MskGuestMigration migration = {0};
     g_autoptr(GError) error = NULL;
 
@@ -162,24 +163,86 @@ observe(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret
     }
 }
 
-/* If the host does not answer, the step waits for it later. */
 static void
-examine(const MskRecoveryContext *context, const MskInstance *instance, MskWorkStep *step)
+read_progress(const MskRecoveryContext *context, const MskWorkStep *step, MskMigrationProgress *ret)
+{
+    const MskServerRef ref = {.uuid = step->instance_uuid, .host = step->source};
+    MskGuestMigration migration = {0};
+
+    if (msk_compute_get_migration(context->compute, NULL, &ref, &migration, NULL)) {
+        *ret = migration.progress;
+        g_free(migration.failure);
+    }
+}
+
+/* ---- the plan ---------------------------------------------------------------------------- */
+
+/* Whether a domain that is off is only what an instance has left behind. */
+static bool
+is_left_over(const MskRecoveryContext *context, const char *uuid, const char *host)
+{
+    g_autofree char *instance_uuid = g_strdup(uuid);
+    g_autofree char *source = g_strdup(host);
+    g_auto(Known) known = {0};
+
+    return read_known(context, &(MskWorkStep){.instance_uuid = instance_uuid, .source = source},
+                      &known, NULL) &&
+           (known.placement != NULL ? !known.is_on_source : known.rows.tombstones->len > 0);
+}
+
+static GPtrArray *
+residents(const MskRecoveryContext *context, const char *host, GError **error)
+{
+    GPtrArray *instances = msk_libvirt_residents(context, host, error);
+
+    for (unsigned i = instances != NULL ? instances->len : 0; i > 0; i--) {
+        const MskInstance *instance = g_ptr_array_index(instances, i - 1);
+
+        if (!instance->should_run && is_left_over(context, instance->uuid, host)) {
+            g_ptr_array_remove_index(instances, i - 1);
+        }
+    }
+    return instances;
+}
+
+static bool
+has_snapshot(const MskRecoveryContext *context, const MskServerRef *ref)
+{
+    g_autoptr(GPtrArray) all = msk_compute_list_snapshots(context->compute, NULL, ref, NULL);
+
+    for (unsigned i = 0; all != NULL && i < all->len; i++) {
+        if (!((const MskDomainSnapshot *) all->pdata[i])->is_checkpoint) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* If the host does not answer, the step waits for it later.
+ * Source: libvirt's qemuMigrationSrcIsAllowed(). */
+static void
+examine(const MskRecoveryContext *context, const MskInstance *instance, MskWorkStep *step,
+        MskMobility *ret)
 {
     const MskServerRef ref = {.uuid = step->instance_uuid, .host = step->source};
     g_autoptr(MskServer) server = msk_compute_get_server(context->compute, NULL, &ref, NULL);
 
-    msk_libvirt_examine(context, instance, step);
+    msk_libvirt_examine(context, instance, step, ret);
     if (server != NULL && server->vm_state == MSK_VM_PAUSED) {
-        msk_step_set(step, MSK_STEP_FAILED, MSK_PAUSED_OBSTACLE);
-        step->cannot_stop = true;
+        for (MskDrainMethod method = 0; method < MSK_METHOD_LEAVE; method++) {
+            ret->obstacles[method] = MSK_PAUSED_OBSTACLE;
+        }
+    } else if (instance->should_run && ret->obstacles[MSK_METHOD_LIVE] == NULL &&
+               has_snapshot(context, &ref)) {
+        ret->obstacles[MSK_METHOD_LIVE] = "libvirt live-migrates no domain that has snapshots";
     }
 }
 
 /* Maintenance would hold the start of an instance whose end the engine has yet to learn of. */
 static char *
-find_unnoted_end(const MskRecoveryContext *context, const char *name, int64_t waited_us)
+find_unnoted_end(const MskRecoveryContext *context, const MskWork *drain, int64_t waited_us)
 {
+    const char *name = drain->host;
     g_auto(MskKvmHosts) hosts = {0};
     g_auto(MskHostReading) reading = {0};
     g_autoptr(GError) error = NULL;
@@ -208,8 +271,11 @@ find_unnoted_end(const MskRecoveryContext *context, const char *name, int64_t wa
         const MskPlacement *placement = g_ptr_array_index(reading.known.placements, i);
         const MskGuest *guest = msk_reading_find(&reading, placement->uuid);
         const MskServer *server = guest != NULL ? guest->server : NULL;
+        const MskWorkStep *step = msk_work_find_step(drain, placement->uuid);
 
-        if (placement->wish != MSK_WISH_RUNNING) {
+        if (placement->wish != MSK_WISH_RUNNING ||
+            (step != NULL && step->is_left_running && server != NULL &&
+             server->vm_state != MSK_VM_STOPPED)) {
             continue;
         }
         /* A transient domain is gone after a boot. */
@@ -324,12 +390,16 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
         return MSK_ACT_REFUSED;
     }
     g_autofree char *definition = read_definition(context, step, error);
+    const MskServerRef ref = {.uuid = step->instance_uuid, .host = step->source};
+    g_autoptr(GPtrArray) snapshots =
+        definition != NULL ? msk_compute_list_snapshots(context->compute, NULL, &ref, error) : NULL;
     const MskAct act = {.kind = MSK_ACT_DEFINE,
                         .instance_uuid = step->instance_uuid,
                         .place = step->target,
-                        .definition = definition};
+                        .definition = definition,
+                        .snapshots = snapshots};
     MskActResult result =
-        definition != NULL ? msk_work_act(claim, step, &act, ret_call, error) : MSK_ACT_FAILED;
+        snapshots != NULL ? msk_work_act(claim, step, &act, ret_call, error) : MSK_ACT_FAILED;
 
     if (target == NULL || step->state != MSK_STEP_ONGOING) {
         return result;
@@ -368,6 +438,7 @@ make_persistent(const MskWorkClaim *claim, const MskWorkStep *step, GError **err
     const MskAct act = {.kind = MSK_ACT_DEFINE,
                         .purpose = MSK_FOR_CLEANUP,
                         .instance_uuid = step->instance_uuid,
+                        .place = step->source,
                         .definition = guest->definition};
 
     return msk_job_act(claim->job, claim->work->host_uuid, &act, error);
@@ -391,7 +462,7 @@ request(const MskWorkClaim *claim, MskWorkStep *step, MskComputeCall *ret_call, 
     /* If either host died now, the inventory would look for the instance in the wrong place. */
     if (!known.is_on_source || known.placement->target_uuid != NULL) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                    "the engine has not recorded it on %s yet", step->source);
+                    "the engine has not recorded it on %s yet", msk_step_host(step));
         return MSK_ACT_REFUSED;
     }
     if (step->action == MSK_STEP_RELOCATE) {
@@ -421,8 +492,9 @@ store_placement(const MskJob *job, const MskWorkStep *step)
         (!known.is_on_source && msk_kvm_hosts_find_name(&known.hosts, step->source) != NULL)) {
         return MSK_STORE_DONE;
     }
-    const MskKvmHost *host =
-        step->target != NULL ? msk_kvm_hosts_find_name(&known.hosts, step->target) : NULL;
+    const MskKvmHost *host = step->action == MSK_STEP_MIGRATE
+                                 ? msk_kvm_hosts_find_name(&known.hosts, step->target)
+                                 : NULL;
     g_autoptr(MskPlacement) after =
         msk_placement_moved(known.placement, (host != NULL ? host : known.home)->uuid);
     const MskPlacementChange change = {known.placement, after, MSK_TOMBSTONE_MIGRATED};
@@ -451,7 +523,7 @@ record(const MskJob *job, const MskWorkStep *step)
     }
     MskComputeCall call = msk_job_call(job);
 
-    if (step->has_autostart && step->target != NULL &&
+    if (step->has_autostart && step->action <= MSK_STEP_RELOCATE &&
         !msk_compute_set_autostart(job->context->compute, &call, &ref, MSK_AUTOSTART_ON, &error)) {
         log_warning(
             "Instance %s has lost its autostart on its way to host %s; set it with virsh: %s",
@@ -461,10 +533,11 @@ record(const MskJob *job, const MskWorkStep *step)
 
 const MskWorkBackend msk_libvirt_work_backend = {
     .shortest_poll_us = MSK_SHORTEST_POLL_US,
-    .residents = msk_libvirt_residents,
+    .residents = residents,
     .examine = examine,
     .find_pending = find_unnoted_end,
     .observe = observe,
+    .read_progress = read_progress,
     .request = request,
     .record = record,
 };

@@ -54,6 +54,7 @@ typedef struct MskInstance {
     MskReason
         restart_obstacle; /* it could not be started again, so it is not stopped if it hangs */
     bool is_transient;    /* a libvirt domain without a definition, which ends with its process */
+    bool is_saved;        /* a libvirt domain whose memory is saved on its host */
     MskInstanceError error;
     MskDiskLoss disk_loss;
     char *bad_metadata; /* (nullable) the keys whose values cannot be read, and are ignored */

@@ -25,8 +25,9 @@ hold(MskWorkTurn *self, MskWorkAction action, char *reason)
 static bool
 takes_room(const MskWork *work)
 {
-    return work->kind == MSK_WORK_DRAIN || work->kind == MSK_WORK_MOVE_BACK ||
-           work->kind == MSK_WORK_MOVE;
+    return !work->is_stale && !work->choices.only_starts &&
+           (work->kind == MSK_WORK_DRAIN || work->kind == MSK_WORK_MOVE_BACK ||
+            work->kind == MSK_WORK_MOVE);
 }
 
 /* The operator's wishes hold automatic work, which must not hold the operator's own in turn. */
@@ -76,6 +77,24 @@ follow_failure(MskWorkTurn *self, const MskWork *work, const MskHostRecord *host
     }
 }
 
+/* While Neutron or Cinder is unreachable, Nova puts each instance into ERROR that it is asked to
+ * migrate. */
+static void
+follow_harm(MskWorkTurn *self, const MskWork *work)
+{
+    for (unsigned i = 0; msk_work_is_for_host(work) && i < work->steps->len; i++) {
+        const MskWorkStep *step = g_ptr_array_index(work->steps, i);
+
+        if (step->is_harmed) {
+            hold(self, MSK_WORK_HALT,
+                 g_strdup_printf("the migration of instance %s has left it broken, so no further "
+                                 "one was begun: %s. Remove the cause, repair the instance, and "
+                                 "run the command again",
+                                 step->name, step->message));
+        }
+    }
+}
+
 MskWorkTurn
 msk_work_next_step(const MskWork *work, const MskHostOverview *overview,
                    const MskHostSettings *settings, bool is_room_shared)
@@ -99,6 +118,7 @@ msk_work_next_step(const MskWork *work, const MskHostOverview *overview,
             follow_failure(&self, work, host, overview->now);
         }
     }
+    follow_harm(&self, work);
     /* Each plan counts on the same free room. */
     for (unsigned i = 0; takes_room(work) && i < overview->work->len; i++) {
         const MskWork *other = g_ptr_array_index(overview->work, i);

@@ -11,7 +11,12 @@
 #include "engine/settings/engine_settings.h"
 #include "store/records/host_states.h"
 
-typedef enum { MSK_WORK_GO_ON, MSK_WORK_WAIT, MSK_WORK_GIVE_UP } MskWorkAction;
+typedef enum {
+    MSK_WORK_GO_ON,
+    MSK_WORK_WAIT,
+    MSK_WORK_HALT,    /* it ends when the steps that are under way have */
+    MSK_WORK_GIVE_UP, /* these are aborted */
+} MskWorkAction;
 
 typedef struct {
     MskWorkAction action;

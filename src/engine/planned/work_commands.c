@@ -102,7 +102,7 @@ would_hang(const MskWork *work, const MskHostRecord *host)
     for (unsigned i = 0; work->kind != MSK_WORK_STOP && i < work->steps->len; i++) {
         const MskWorkStep *step = g_ptr_array_index(work->steps, i);
 
-        if (msk_host_stalls(host, step->instance_uuid)) {
+        if (step->action != MSK_STEP_LEAVE && msk_host_stalls(host, step->instance_uuid)) {
             return true;
         }
     }
@@ -225,13 +225,13 @@ is_drained(const MskRecoveryContext *context, const Command *command, const MskW
 {
     const MskWorkBackend *backend = context->host_backend->work;
 
-    return command->is_on_maintenance && plan->steps->len == 0 &&
+    return command->is_on_maintenance &&
+           msk_work_count_steps(plan, MSK_STEP_SKIPPED) == plan->steps->len &&
            (backend->is_closed == NULL || backend->is_closed(context, plan->host, true));
 }
 
 MskWork *
-msk_prepare_work(const MskOperator *self, const MskWork *wanted, bool stops_unmovable,
-                 GError **error)
+msk_prepare_work(const MskOperator *self, const MskWork *wanted, GError **error)
 {
     Command command = {.who = self, .work = wanted, .is_preview = true};
     MskWorkKind kind = wanted->kind;
@@ -258,21 +258,36 @@ msk_prepare_work(const MskOperator *self, const MskWork *wanted, bool stops_unmo
     if (plan != NULL && kind == MSK_WORK_DRAIN && !store(&command, store_order, error)) {
         return NULL;
     }
-    for (unsigned i = 0; plan != NULL && stops_unmovable && i < plan->steps->len; i++) {
-        MskWorkStep *step = g_ptr_array_index(plan->steps, i);
-
-        if (step->state == MSK_STEP_FAILED && !step->cannot_stop) {
-            step->action = MSK_STEP_SHUT_DOWN;
-            step->state = MSK_STEP_PENDING;
-        }
-    }
     return g_steal_pointer(&plan);
 }
 
-static gboolean
-cannot_stop(const void *step, G_GNUC_UNUSED const void *unused)
+/* Returns: (transfer full) the options that would let a drain go on. */
+static char *
+suggest_fallbacks(const MskWork *drain)
 {
-    return ((const MskWorkStep *) step)->cannot_stop;
+    static const char *const suggestions[MSK_N_METHODS] = {
+        [MSK_METHOD_COLD] = "'--unmovable cold' to migrate them with a reboot",
+        [MSK_METHOD_STOP] = "--stop-unmovable to shut them down",
+        [MSK_METHOD_LEAVE] = "'--unmovable leave' to leave them on the host"};
+    GString *text = g_string_new(NULL);
+    unsigned possible = ~drain->choices.fallbacks;
+
+    for (unsigned i = 0; i < drain->steps->len; i++) {
+        const MskWorkStep *step = g_ptr_array_index(drain->steps, i);
+
+        if (step->state == MSK_STEP_FAILED) {
+            bool has_own_choice = msk_work_choices_find(&drain->choices, step->instance_uuid);
+
+            possible &= has_own_choice ? 0 : step->possible;
+        }
+    }
+    for (MskDrainMethod method = drain->choices.method + 1; method < MSK_N_METHODS; method++) {
+        if ((possible & MSK_METHOD_BIT(method)) != 0) {
+            g_string_append_printf(text, "%s%s", text->len > 0 ? ", or " : ". Or add ",
+                                   suggestions[method]);
+        }
+    }
+    return g_string_free(text, FALSE);
 }
 
 bool
@@ -287,14 +302,13 @@ msk_check_plan(const MskWork *work, GError **error)
                       "another host, or stop the instance first",
                       step->message);
     }
-    bool can_stop_all = !g_ptr_array_find_with_equal_func(work->steps, NULL, cannot_stop, NULL);
+    g_autofree char *suggestion = suggest_fallbacks(work);
 
     return work->kind != MSK_WORK_DRAIN || n_blocked == 0 ||
            refuse(error,
                   "host %s cannot be drained, as %u of its instances cannot move; nothing was "
                   "changed. Make room on other hosts or remove the causes above%s",
-                  work->host, n_blocked,
-                  can_stop_all ? ", or add --stop-unmovable to shut these instances down" : "");
+                  work->host, n_blocked, suggestion);
 }
 
 bool
@@ -318,6 +332,14 @@ store_cancellation(MskRecordChange *change, void *data)
             &command->refusal,
             "%s has already cancelled the %s; it ends when what is under way has been aborted",
             work->cancelled_by, title);
+    }
+    /* What its instances do by now has nothing to do with it, and must not be aborted. */
+    for (unsigned i = 0; work->is_stale && i < work->steps->len; i++) {
+        MskWorkStep *step = g_ptr_array_index(work->steps, i);
+
+        if (step->state == MSK_STEP_ONGOING || msk_step_is_midway(step)) {
+            msk_step_set(step, MSK_STEP_SKIPPED, "its result is not known; check the instance");
+        }
     }
     msk_work_store_cancellation(change, work, command->who->actor.name);
     if (work->engine_uuid == NULL) { /* so there is nothing to undo */

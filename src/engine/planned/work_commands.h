@@ -13,12 +13,10 @@
 /**
  * msk_prepare_work: checks that the work applies, and plans its steps. It changes nothing.
  * @wanted: new; for one instance, with its step.
- * @stops_unmovable: a drain shuts down the instances that cannot move.
  *
  * Returns: (transfer full) (nullable) steps that cannot be done have failed.
  */
-MskWork *msk_prepare_work(const MskOperator *self, const MskWork *wanted, bool stops_unmovable,
-                          GError **error);
+MskWork *msk_prepare_work(const MskOperator *self, const MskWork *wanted, GError **error);
 
 /** msk_check_plan: whether prepared work can be carried out. A move back does what it can. */
 bool msk_check_plan(const MskWork *work, GError **error);

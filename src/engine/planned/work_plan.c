@@ -2,22 +2,35 @@
 #include "engine/planned/work_plan.h"
 
 #include "base/error.h"
+#include "base/text.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/work_backend.h"
 #include "engine/plan/forecast.h"
-#include "engine/settings/time_limits.h"
+#include "engine/planned/step_method.h"
+#include "engine/planned/work_targets.h"
+
+/* What decides the method of one step. */
+typedef struct {
+    MskWorkStep *step;
+    MskDrainMethod wanted;
+    bool is_running;
+    MskMobility mobility;
+} Candidate;
 
 typedef struct {
     const MskRecoveryContext *context;
     const MskWorkBackend *backend;
+    const MskWork *work; /* as it was before */
     MskSurvey *survey;
     MskWork *plan;
     GPtrArray *sources; /* MskTarget */
+    GArray *moves;      /* Candidate: those that need a target */
 } Planning;
 
 /* ---- which instances --------------------------------------------------------------------- */
 
-/* Only an operator gets back what a drain has stopped: the plan shows it first. */
+/* An instance goes back as it came. Only an operator gets one started or cold-migrated: the plan
+ * shows that first. */
 static bool
 add_origins(const Planning *self, GError **error)
 {
@@ -31,9 +44,10 @@ add_origins(const Planning *self, GError **error)
     for (unsigned i = 0; i < origins->len; i++) {
         const MskOrigin *origin = g_ptr_array_index(origins, i);
 
-        if (origin->place != NULL && !g_str_equal(origin->place, plan->host)) {
-            msk_work_add_step(plan, MSK_STEP_MIGRATE, origin->instance_uuid, origin->name,
-                              origin->place)
+        if (origin->place != NULL && !g_str_equal(origin->place, plan->host) &&
+            !plan->choices.only_starts) {
+            msk_work_add_step(plan, plan->is_automatic ? MSK_STEP_MIGRATE : origin->taken_by,
+                              origin->instance_uuid, origin->name, origin->place)
                 ->target = g_strdup(plan->host);
         } else if (origin->place == NULL && !plan->is_automatic) {
             (void) msk_work_add_step(plan, MSK_STEP_START, origin->instance_uuid, origin->name,
@@ -62,25 +76,71 @@ add_source(const Planning *self, MskTarget *host, GError **error)
     return true;
 }
 
+/* Replaces the name that the operator has typed by the UUID. @n_before: the choices before it. */
+static bool
+resolve_choice(const MskWork *plan, unsigned n_before, GError **error)
+{
+    MskInstanceChoice *choice = g_ptr_array_index(plan->choices.instances, n_before);
+    const char *uuid = NULL;
+    const char *mistake = "which is not on the host";
+
+    for (unsigned i = 0; i < plan->steps->len; i++) {
+        const MskWorkStep *step = g_ptr_array_index(plan->steps, i);
+
+        if (g_ascii_strcasecmp(step->instance_uuid, choice->instance) == 0) {
+            uuid = step->instance_uuid;
+            mistake = NULL;
+            break;
+        }
+        if (g_str_equal(step->name, choice->instance)) {
+            mistake = uuid != NULL ? "which several instances are named; give the UUID" : NULL;
+            uuid = step->instance_uuid;
+        }
+    }
+    for (unsigned i = 0; mistake == NULL && i < n_before; i++) {
+        const MskInstanceChoice *other = g_ptr_array_index(plan->choices.instances, i);
+
+        mistake = g_str_equal(other->instance, uuid) ? "and has that instance twice" : NULL;
+    }
+    if (mistake != NULL) {
+        g_autofree char *name = msk_printable(choice->instance);
+
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "host %s cannot be drained: --instances names '%s', %s. Nothing was changed; "
+                    "--dry-run without that option lists its instances",
+                    plan->host, name, mistake);
+        return false;
+    }
+    g_free(choice->instance);
+    choice->instance = g_strdup(uuid);
+    return true;
+}
+
 static bool
 add_drained(const Planning *self, GError **error)
 {
     MskTarget *host = msk_survey_host(self->survey, self->plan->host);
+    const GPtrArray *choices = self->plan->choices.instances;
 
     if (!add_source(self, host, error)) {
         return false;
     }
-    msk_plan_sort(host->instances);
+    msk_plan_sort_moves(host->instances);
     for (unsigned i = 0; i < host->instances->len; i++) {
         const MskInstance *instance = g_ptr_array_index(host->instances, i);
 
-        if (instance->should_run) {
-            (void) msk_work_add_step(self->plan, MSK_STEP_MIGRATE, instance->uuid, instance->name,
-                                     host->name); /* as above */
+        (void) msk_work_add_step(self->plan, MSK_STEP_MIGRATE, instance->uuid, instance->name,
+                                 host->name); /* as above */
+    }
+    for (unsigned i = 0; msk_work_is_new(self->plan) && choices != NULL && i < choices->len; i++) {
+        if (!resolve_choice(self->plan, i, error)) {
+            return false;
         }
     }
     return true;
 }
+
+/* ---- what is done with each -------------------------------------------------------------- */
 
 /* Returns: (nullable) */
 static const MskInstance *
@@ -94,6 +154,111 @@ find_instance(const MskTarget *host, const char *uuid)
         }
     }
     return NULL;
+}
+
+static bool
+has_crashed(const Planning *self, const MskWorkStep *step)
+{
+    g_auto(MskSeen) seen = {0};
+
+    self->backend->observe(self->context, step, &seen);
+    return seen.kind == MSK_SEEN_CRASHED;
+}
+
+/* These three return false if the step needs no method. */
+
+static bool
+choose_for_drain(const Planning *self, Candidate *one)
+{
+    const MskWorkChoices *choices = &self->plan->choices;
+    MskWorkStep *step = one->step;
+    const MskInstanceChoice *own = msk_work_choices_find(choices, step->instance_uuid);
+    bool is_new = msk_work_is_new(self->plan);
+
+    step->target = g_strdup(own != NULL && own->target != NULL ? own->target : choices->target);
+    step->fallbacks = is_new && own == NULL ? choices->fallbacks : step->fallbacks;
+    one->wanted = own != NULL ? own->method : choices->method;
+    if (one->is_running) {
+        return true;
+    }
+    if (own != NULL && own->method == MSK_METHOD_LIVE && is_new) {
+        msk_step_set(step, MSK_STEP_FAILED, "it is off; choose cold for it");
+        return false;
+    }
+    const MskWorkStep *old = msk_work_find_step(self->work, step->instance_uuid);
+    bool is_own_stop = old != NULL && msk_step_kind(old) == MSK_STEP_SHUT_DOWN && old->n_tries > 0;
+    bool moves =
+        !is_own_stop && (own != NULL ? own->method == MSK_METHOD_COLD : choices->moves_stopped);
+
+    /* One that has crashed is restarted on this host first, and a later plan moves it. */
+    one->wanted = moves && !has_crashed(self, step) ? MSK_METHOD_COLD : MSK_METHOD_LEAVE;
+    return true;
+}
+
+static bool
+choose_for_move_back(const Planning *self, Candidate *one)
+{
+    MskWorkStep *step = one->step;
+
+    if (!one->is_running && has_crashed(self, step)) {
+        msk_step_set(step, MSK_STEP_FAILED, MSK_CRASHED_OBSTACLE);
+    } else if (!one->is_running && step->action == MSK_STEP_MIGRATE) {
+        msk_step_set(step, MSK_STEP_SKIPPED, "it is not running");
+    }
+    one->wanted = !one->is_running || step->action == MSK_STEP_COLD_MIGRATE ? MSK_METHOD_COLD
+                                                                            : MSK_METHOD_LIVE;
+    return step->state == MSK_STEP_PENDING;
+}
+
+static bool
+choose_for_move(Candidate *one)
+{
+    if (one->step->is_steered) {
+        g_clear_pointer(&one->step->target, g_free);
+        one->step->is_steered = false;
+    }
+    one->wanted = one->is_running ? MSK_METHOD_LIVE : MSK_METHOD_COLD;
+    return true;
+}
+
+/* An instance that has ended up here again was not in the operator's plan like that. */
+static void
+recall_tries(const Planning *self, MskWorkStep *step)
+{
+    const MskWorkStep *old = msk_work_find_step(self->work, step->instance_uuid);
+
+    if (old != NULL && old->state != MSK_STEP_DONE) {
+        g_strfreev(step->refused_by);
+        step->refused_by = g_strdupv(old->refused_by);
+        step->fallbacks = old->fallbacks;
+        step->failed_methods = old->failed_methods;
+        g_free(step->failure);
+        step->failure = g_strdup(old->failure);
+    }
+}
+
+static void
+choose_method(const Planning *self, const MskInstance *instance, MskWorkStep *step)
+{
+    MskWorkKind kind = self->plan->kind;
+    Candidate one = {.step = step, .is_running = instance->should_run};
+
+    recall_tries(self, step);
+    if (kind == MSK_WORK_DRAIN       ? !choose_for_drain(self, &one)
+        : kind == MSK_WORK_MOVE_BACK ? !choose_for_move_back(self, &one)
+                                     : !choose_for_move(&one)) {
+        return;
+    }
+    if (one.wanted != MSK_METHOD_LEAVE) {
+        self->backend->examine(self->context, instance, step, &one.mobility);
+    }
+    if (!one.is_running) {
+        one.mobility.obstacles[MSK_METHOD_STOP] = NULL;
+    }
+    msk_step_choose_method(step, one.wanted, one.is_running, &one.mobility);
+    if (step->state == MSK_STEP_PENDING && step->action <= MSK_STEP_RELOCATE) {
+        g_array_append_val(self->moves, one);
+    }
 }
 
 static bool
@@ -119,118 +284,20 @@ examine(const Planning *self, MskWorkStep *step, GError **error)
         g_autofree char *text = g_strdup_printf("it no longer runs on %s", step->source);
 
         msk_step_set(step, MSK_STEP_SKIPPED, text);
-    } else if (!instance->should_run && self->plan->kind != MSK_WORK_MOVE) {
-        g_auto(MskSeen) seen = {0};
-
-        if (self->plan->kind == MSK_WORK_MOVE_BACK) {
-            self->backend->observe(self->context, step, &seen);
-        }
-        if (seen.kind == MSK_SEEN_CRASHED) {
-            msk_step_set(step, MSK_STEP_FAILED, MSK_CRASHED_OBSTACLE);
-        } else {
-            msk_step_set(step, MSK_STEP_SKIPPED, "it is not running");
-        }
     } else {
-        step->action = instance->should_run ? MSK_STEP_MIGRATE : MSK_STEP_RELOCATE;
-        self->backend->examine(self->context, instance, step);
+        choose_method(self, instance, step);
     }
     return true;
 }
 
-/* ---- where they go ----------------------------------------------------------------------- */
-
-/* The others were needed only for their groups. What excludes an instance from evacuations does not
- * keep it on a host that is to be empty, and those of failed hosts get their room first. */
+/* An instance that finds no host can move neither live nor cold. */
 static void
-keep_pending(const Planning *self, MskTarget *host)
+choose_again(Candidate *one)
 {
-    for (unsigned i = host->instances->len; i > 0; i--) {
-        MskInstance *instance = g_ptr_array_index(host->instances, i - 1);
-        const MskWorkStep *step = msk_work_find_step(self->plan, instance->uuid);
+    g_autofree char *cause = g_steal_pointer(&one->step->message);
 
-        instance->obstacle = MSK_REASON_NONE;
-        instance->is_marked = false;
-        instance->priority += INT64_MIN / 2;
-        if (step == NULL || step->state != MSK_STEP_PENDING ||
-            !g_str_equal(step->source, host->name)) {
-            g_ptr_array_remove_index(host->instances, i - 1);
-        }
-    }
-}
-
-static char *
-explain(const MskVerdict *verdict, const char *target)
-{
-    MskVerdict certain = *verdict;
-    const char *group = verdict->instance->group != NULL ? verdict->instance->group->name : "";
-
-    if (verdict->reason == MSK_REASON_AFFINITY) {
-        return g_strdup_printf("its affinity group '%s' ties it to its host", group);
-    }
-    if (target != NULL && verdict->reason == MSK_REASON_ANTI_AFFINITY) {
-        return g_strdup_printf("%s has a member of its anti-affinity group '%s'", target, group);
-    }
-    if (target != NULL && verdict->reason == MSK_REASON_NO_ROOM) {
-        return g_strdup_printf("%s has no room for it", target);
-    }
-    if (target != NULL && verdict->reason == MSK_REASON_NO_HOST) {
-        return g_strdup_printf("%s does not answer, takes no instances, or is in another segment",
-                               target);
-    }
-    certain.fate = MSK_FATE_STAYS;
-    return msk_verdict_text(&certain);
-}
-
-/* Without a scheduler, no instance goes where the estimate says that there is no room. */
-static void
-follow_verdict(const Planning *self, const MskVerdict *verdict)
-{
-    MskWorkStep *step = msk_work_find_step(self->plan, verdict->instance->uuid);
-    bool has_scheduler = self->survey->cloud.has_scheduler;
-
-    step->is_grouped = has_scheduler && verdict->instance->group != NULL;
-    if (verdict->target == NULL && (!has_scheduler || verdict->fate == MSK_FATE_STAYS)) {
-        g_autofree char *text = explain(verdict, step->target);
-
-        msk_step_set(step, MSK_STEP_FAILED, text);
-    } else if (verdict->target != NULL && !has_scheduler && step->target == NULL) {
-        step->target = g_strdup(verdict->target->name);
-    }
-}
-
-/* @only: (nullable) the one target. It may be reserved, or about to be taken back; the permit
- * decides whether it is ready. */
-static bool
-place(const Planning *self, MskTarget *only, GError **error)
-{
-    const GPtrArray *hosts = self->survey->cloud.hosts;
-    bool is_assumed = only != NULL && (!only->is_in_service || only->is_reserved);
-
-    if (is_assumed) {
-        only->is_in_service = true;
-        only->is_suspected = false;
-    }
-    if (!msk_survey_read(self->survey, self->context, error)) {
-        return false;
-    }
-    for (unsigned i = 0; only != NULL && i < hosts->len; i++) {
-        MskTarget *host = g_ptr_array_index(hosts, i);
-
-        host->is_usable = host == only && (host->is_usable || is_assumed);
-    }
-    for (unsigned i = 0; i < self->sources->len; i++) {
-        keep_pending(self, g_ptr_array_index(self->sources, i));
-    }
-    g_autoptr(GArray) verdicts = msk_survey_plan(self->survey);
-
-    for (unsigned i = 0; i < verdicts->len; i++) {
-        const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
-
-        if (g_ptr_array_find(self->sources, verdict->source, NULL)) {
-            follow_verdict(self, verdict);
-        }
-    }
-    return true;
+    one->mobility.obstacles[MSK_METHOD_LIVE] = one->mobility.obstacles[MSK_METHOD_COLD] = cause;
+    msk_step_choose_method(one->step, one->wanted, one->is_running, &one->mobility);
 }
 
 MskWork *
@@ -239,9 +306,9 @@ msk_plan_work(const MskRecoveryContext *context, const MskWork *work, GError **e
     g_autoptr(MskWork) plan = msk_work_copy(work);
     g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_RECOVERY);
     g_autoptr(GPtrArray) sources = g_ptr_array_new();
-    const Planning self = {context, context->host_backend->work, survey, plan, sources};
-    MskTarget *only = NULL;
-    unsigned n_moves = 0;
+    g_autoptr(GArray) moves = g_array_new(FALSE, FALSE, sizeof(Candidate));
+    const Planning self = {context, context->host_backend->work, work, survey, plan, sources,
+                           moves};
 
     if (work->kind != MSK_WORK_MOVE) {
         g_ptr_array_set_size(plan->steps, 0);
@@ -257,11 +324,19 @@ msk_plan_work(const MskRecoveryContext *context, const MskWork *work, GError **e
         if (step->action != MSK_STEP_START && !examine(&self, step, error)) {
             return NULL;
         }
-        n_moves += step->action != MSK_STEP_START && step->state == MSK_STEP_PENDING ? 1 : 0;
-        only = step->target != NULL ? msk_survey_host(survey, step->target) : only;
     }
-    survey->until_us = msk_now_us() + MSK_SURVEY_US;
-    return n_moves == 0 || place(&self, only, error) ? g_steal_pointer(&plan) : NULL;
+    if (moves->len > 0 && !msk_find_targets(context, survey, sources, plan, error)) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < moves->len; i++) {
+        if (g_array_index(moves, Candidate, i).step->state == MSK_STEP_FAILED) {
+            choose_again(&g_array_index(moves, Candidate, i));
+        }
+    }
+    for (unsigned i = 0; msk_work_is_new(plan) && i < plan->steps->len; i++) {
+        msk_step_limit_fallbacks(g_ptr_array_index(plan->steps, i));
+    }
+    return g_steal_pointer(&plan);
 }
 
 /* ---- what is left of the segment --------------------------------------------------------- */

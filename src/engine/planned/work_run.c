@@ -6,6 +6,7 @@
 #include "engine/core/work_backend.h"
 #include "engine/failure/host_fencing.h"
 #include "engine/host/liveness.h"
+#include "engine/planned/step_method.h"
 #include "engine/planned/work_plan.h"
 #include "engine/planned/work_step.h"
 #include "engine/settings/time_limits.h"
@@ -21,6 +22,7 @@ typedef struct {
     int64_t progress_us; /* when a step last began or ended, on msk_now_us() */
     int64_t empty_us;    /* since when a drain has had nothing else to wait for; or 0 */
     bool is_planned;     /* nothing has happened since its steps were planned */
+    bool is_stale;       /* so it was not claimed */
 
     /* Of the present turn. */
     MskHostSettings settings;
@@ -124,6 +126,13 @@ store_end(MskRecordChange *change, MskWork *work, void *data)
         work->cancelled_by == NULL && msk_work_count_steps(work, MSK_STEP_SKIPPED) == 0) {
         follow_failed_stop(change);
     }
+    for (unsigned i = 0; i < work->steps->len; i++) {
+        MskWorkStep *step = g_ptr_array_index(work->steps, i);
+
+        if (msk_step_is_midway(step)) {
+            msk_step_strand(step, "the work has ended");
+        }
+    }
     msk_work_store_end(change, work, end->state, end->reason);
     return true;
 }
@@ -185,7 +194,8 @@ end_work(Run *self, const char *reason)
 static bool
 wait_for(Run *self, const char *reason)
 {
-    int64_t limit_us = self->settings.migration_timeout_us;
+    int64_t timeout_us = self->settings.migration_timeout_us;
+    int64_t limit_us = timeout_us > 0 ? timeout_us : MSK_NO_PROGRESS_US;
 
     if (self->turn.is_queued || self->turn.is_held) {
         self->progress_us = msk_now_us();
@@ -230,7 +240,7 @@ finish(Run *self)
     self->empty_us = self->empty_us != 0 ? self->empty_us : msk_now_us();
     g_autofree char *pending =
         work->kind == MSK_WORK_DRAIN
-            ? self->backend->find_pending(self->context, work->host, msk_now_us() - self->empty_us)
+            ? self->backend->find_pending(self->context, work, msk_now_us() - self->empty_us)
             : NULL;
 
     return pending != NULL ? wait_for(self, pending) : end_work(self, NULL);
@@ -241,31 +251,39 @@ finish(Run *self)
 static bool
 is_stop(const MskWorkStep *step)
 {
-    return step->action == MSK_STEP_SHUT_DOWN || step->action == MSK_STEP_POWER_OFF;
+    return msk_step_kind(step) == MSK_STEP_SHUT_DOWN || step->action == MSK_STEP_POWER_OFF;
 }
 
-/* Only the plan that the operator has seen stops instances, and not one that can move by now. A
- * drain tries again what has come back to the host, or was blocked. */
+/* A drain tries again what has come back to the host, or was blocked. What it has stopped is off,
+ * and stays there. */
+static bool
+is_settled(const MskWork *work, const MskWorkStep *old, const MskWorkStep *planned)
+{
+    bool is_off = (planned->action == MSK_STEP_LEAVE && !planned->is_left_running) ||
+                  planned->action == MSK_STEP_RELOCATE;
+
+    if (old->state == MSK_STEP_DONE || old->state == MSK_STEP_SKIPPED) {
+        return work->kind != MSK_WORK_DRAIN || (old->state == MSK_STEP_DONE && is_off);
+    }
+    return old->n_tries > 0 && (is_stop(old) || old->state == MSK_STEP_FAILED);
+}
+
 static void
 merge_step(MskWork *work, const MskWorkStep *planned)
 {
     const MskWorkStep *old = msk_work_find_step(work, planned->instance_uuid);
     MskWorkStep step = *planned;
 
-    if (old != NULL) {
-        bool has_ended = old->state == MSK_STEP_DONE || old->state == MSK_STEP_SKIPPED;
-        bool keeps_stop = is_stop(old) && (old->n_tries > 0 || planned->state != MSK_STEP_PENDING);
-
-        if (has_ended ? work->kind != MSK_WORK_DRAIN
-                      : keeps_stop || (old->state == MSK_STEP_FAILED && old->n_tries > 0)) {
-            return;
-        }
-        step.n_tries = old->n_tries;
-        step.message =
-            step.message == NULL && old->state == MSK_STEP_PENDING ? old->message : step.message;
+    if (old != NULL && is_settled(work, old, planned)) {
+        return;
+    }
+    step.n_tries = old != NULL ? old->n_tries : 0;
+    if (old != NULL && old->state == MSK_STEP_PENDING && old->n_tries > 0 &&
+        step.state == MSK_STEP_PENDING) {
+        step.message = old->message;
     }
     msk_work_put_step(work, &step);
-    if (step.state == MSK_STEP_PENDING && step.n_tries >= MSK_STEP_TRIES) {
+    if (step.state == MSK_STEP_PENDING && step.n_tries >= msk_step_max_tries(&step)) {
         msk_step_set(msk_work_find_step(work, step.instance_uuid), MSK_STEP_FAILED,
                      "it keeps coming back to the host");
     }
@@ -280,10 +298,11 @@ store_plan(MskRecordChange *change, MskWork *work, void *data)
         MskWorkStep *step = g_ptr_array_index(work->steps, i);
 
         /* A try that has failed may be the reason why the instance no longer runs there. */
-        if ((step->state == MSK_STEP_PENDING ||
-             (step->state == MSK_STEP_FAILED && step->n_tries == 0)) &&
+        if ((step->state == MSK_STEP_PENDING || msk_step_is_blocked(step) ||
+             step->action == MSK_STEP_LEAVE) &&
             msk_work_find_step(plan, step->instance_uuid) == NULL) {
             msk_step_set(step, MSK_STEP_SKIPPED, "it was stopped or moved meanwhile");
+            step->is_left_running = false;
         }
     }
     for (unsigned i = 0; i < plan->steps->len; i++) {
@@ -357,6 +376,22 @@ choose_steps(const MskWork *work, MskStepState state)
         MskWorkStep *step = g_ptr_array_index(work->steps, i);
 
         if (step->state == state && !(has_moves && is_stop(step))) {
+            g_ptr_array_add(steps, step);
+        }
+    }
+    return steps;
+}
+
+/* Returns: (transfer container) the steps that have to go on whatever becomes of the work. */
+static GPtrArray *
+choose_begun_steps(const Run *self)
+{
+    GPtrArray *steps = choose_steps(self->work, MSK_STEP_ONGOING);
+
+    for (unsigned i = 0; !self->turn.has_host_failed && i < self->work->steps->len; i++) {
+        MskWorkStep *step = g_ptr_array_index(self->work->steps, i);
+
+        if (step->state == MSK_STEP_PENDING && msk_step_is_midway(step)) {
             g_ptr_array_add(steps, step);
         }
     }
@@ -446,13 +481,13 @@ take_turn(Run *self)
         return result == MSK_STORE_FAILED && msk_job_sleep(self->claim.job, MSK_GATE_POLL_US);
     }
     MskWork *work = self->work = msk_work_find_uuid(self->overview.work, self->claim.work->uuid);
-    g_autoptr(GPtrArray) ongoing = choose_steps(work, MSK_STEP_ONGOING);
+    g_autoptr(GPtrArray) begun = choose_begun_steps(self);
     g_autoptr(GPtrArray) pending = choose_steps(work, MSK_STEP_PENDING);
     g_autoptr(GError) error = NULL;
 
     self->settings = msk_engine_settings_host(self->context->settings, NULL, 0);
-    if (ongoing->len > 0) {
-        return run_steps(self, ongoing, ongoing->len);
+    if (begun->len > 0) {
+        return run_steps(self, begun, begun->len);
     }
     /* What becomes of its host afterwards does not change the result of a single step. */
     if (!msk_work_is_for_host(work) && work->steps->len > 0 && pending->len == 0 &&
@@ -465,7 +500,7 @@ take_turn(Run *self)
         msk_follow_stop(&self->claim, g_ptr_array_index(pending, 0))) {
         return msk_job_sleep(self->claim.job, MSK_GATE_POLL_US);
     }
-    if (self->turn.action == MSK_WORK_GIVE_UP) {
+    if (self->turn.action >= MSK_WORK_HALT) {
         return end_work(self, self->turn.reason);
     }
     /* Also while it waits for other work, which must not bring instances here. */
@@ -489,6 +524,23 @@ take_turn(Run *self)
                             : finish(self);
 }
 
+/* As after the restore of a backup: the work may have been completed, and been undone since. */
+static void
+store_staleness(MskRecordChange *change, MskWork *work)
+{
+    const MskWorkStep *step = msk_work_is_for_host(work) ? NULL : work->steps->pdata[0];
+
+    work->is_stale = true;
+    g_free(work->reason);
+    work->reason = g_strdup_printf(
+        "no engine has had it for more than %d minutes, as after the restore of a backup, so it "
+        "may be out of date. Run 'masakari-manage work cancel %s', and order it again if it is "
+        "still needed",
+        (int) (MSK_STALE_WORK_US / G_TIME_SPAN_MINUTE),
+        step != NULL ? step->instance_uuid : work->host);
+    change->work = work;
+}
+
 static bool
 claim_work(MskRecordChange *change, void *data)
 {
@@ -499,6 +551,14 @@ claim_work(MskRecordChange *change, void *data)
     if (work == NULL || (work->is_claimed && !g_str_equal(work->engine_uuid, engine_uuid))) {
         return false;
     }
+    self->is_stale = work->cancelled_by == NULL &&
+                     msk_age_us(msk_later_of(work->ordered_at, work->attended_at), change->now) >
+                         MSK_STALE_WORK_US;
+    if (self->is_stale) {
+        store_staleness(change, work);
+        return true;
+    }
+    work->attended_at = change->now;
     self->is_planned = work->engine_uuid == NULL &&
                        msk_work_count_steps(work, MSK_STEP_PENDING) > 0 &&
                        msk_age_us(work->ordered_at, change->now) < MSK_FRESH_PLAN_US;
@@ -521,7 +581,15 @@ run_job(const MskJob *job)
         msk_records_change(job->context, &job->lease, &scope, claim_work, &self, NULL, &error);
 
     msk_outage_log_add(job->context->outages, result, error);
-    while (result == MSK_STORE_DONE && msk_job_sleep(job, 0) && take_turn(&self)) {
+    if (result == MSK_STORE_DONE && self.is_stale) {
+        g_autofree char *title = msk_work_title(self.claim.work);
+
+        log_warning("The %s is not continued, as no engine has had it for a long time; see "
+                    "'masakari-status work'",
+                    title);
+    }
+    while (result == MSK_STORE_DONE && !self.is_stale && msk_job_sleep(job, 0) &&
+           take_turn(&self)) {
     }
     msk_work_turn_clear(&self.turn);
     msk_host_overview_clear(&self.overview);
@@ -534,6 +602,7 @@ msk_watch_work(MskJobs *jobs, const MskHostOverview *overview, const char *engin
         const MskWork *work = g_ptr_array_index(overview->work, i);
 
         if ((!work->is_claimed || g_strcmp0(work->engine_uuid, engine_uuid) == 0) &&
+            (!work->is_stale || work->cancelled_by != NULL) &&
             msk_jobs_is_due(jobs, work->uuid, MSK_GATE_POLL_US)) {
             msk_jobs_start(jobs, work->uuid, run_job, msk_work_copy(work),
                            (GDestroyNotify) msk_work_free);

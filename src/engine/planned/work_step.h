@@ -12,10 +12,8 @@
 #include "engine/core/work_change.h"
 #include "engine/planned/next_step.h"
 
-/* How often one instance is tried. */
-#define MSK_STEP_TRIES 3u
-
-/** msk_work_read: @ret: (inout) zeroed or filled before. @ret_turn: (out) zeroed before.
+/** msk_work_read: also notes from time to time that the work is not stale.
+ *  @ret: (inout) zeroed or filled before. @ret_turn: (out) zeroed before.
  *  Returns: DONE, FAILED, LOST (as of msk_work_change()). */
 MskStoreResult msk_work_read(const MskWorkClaim *claim, MskHostOverview *ret,
                              MskWorkTurn *ret_turn);

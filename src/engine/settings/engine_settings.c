@@ -344,9 +344,20 @@ static const MskOption host_options[] = {
      .is_mutable = true,
      .help = "How many live migrations a drain or a move back has under way at a time. "
              "nova-compute queues those beyond its own max_concurrent_live_migrations."},
-    WORK_SECONDS("migration_timeout", "1800",
-                 "How long a live migration may take before it is aborted. Also how long planned "
-                 "work may wait without progress, for example for the recovery of another host."),
+    {.group = "planned_work",
+     .name = "migration_timeout",
+     .type = MSK_OPTION_INT,
+     .initial = "0",
+     .unit = "seconds",
+     .has_bounds = true,
+     .min = 0,
+     .max = MAX_SECONDS,
+     .own = true,
+     .is_mutable = true,
+     .help = "How long a live migration may take before it is aborted, without its time in Nova's "
+             "queue. With 0 it is aborted only when it has made no progress for 30 minutes, or "
+             "longer for a large instance. Also how long planned work may wait without progress, "
+             "for example for the recovery of another host; with 0 that is 30 minutes."},
     WORK_SECONDS("shutdown_timeout", "300",
                  "How long planned work waits for an instance to stop or to start."),
     OWN_SECONDS("auto_return_window", "86400", "How long a failure counts for auto_return."),

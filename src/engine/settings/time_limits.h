@@ -169,6 +169,15 @@
 
 /* The plan that a command has shown is used without a new survey if it is younger than this. */
 #define MSK_FRESH_PLAN_US MSK_SECONDS(10)
+/* A migration or a wait that shows no progress is given up after this time, at the earliest. */
+#define MSK_NO_PROGRESS_US MSK_SECONDS(1800)
+/* Nova allows a busy guest more downtime every 75 s for each GiB, and that may let it complete. */
+#define MSK_NOVA_PATIENCE_US_PER_GIB MSK_SECONDS(100)
+/* The progress of a long migration is read this often; Nova stores it every five seconds. */
+#define MSK_PROGRESS_POLL_US MSK_SECONDS(10)
+/* An engine notes this often that it still has its work, which is stale after the second time. */
+#define MSK_ATTEND_US     MSK_SECONDS(300)
+#define MSK_STALE_WORK_US MSK_SECONDS(1800)
 /* A migration that is aborted has been rolled back after this time, unless one of its hosts hangs.
  */
 #define MSK_ABORT_US MSK_SECONDS(60)

@@ -174,7 +174,8 @@ msk_operation_say_steps(MskOperation *self, const MskWork *work, const MskWork *
         const MskWorkStep *before =
             shown != NULL ? msk_work_find_step(shown, step->instance_uuid) : NULL;
 
-        if (before == NULL || before->state != step->state) {
+        if (before == NULL || before->state != step->state ||
+            msk_step_kind(before) != msk_step_kind(step)) {
             g_autofree char *text = msk_step_text(step);
 
             msk_operation_say(self, "  %s", text);

@@ -43,6 +43,19 @@ new_work(const MskOperation *op, MskWorkKind kind, const MskHost *host)
     return work;
 }
 
+static unsigned
+count_doubtful(const MskWork *work)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < work->steps->len; i++) {
+        const MskWorkStep *step = g_ptr_array_index(work->steps, i);
+
+        n += step->is_doubtful && step->fallbacks == 0 ? 1 : 0;
+    }
+    return n;
+}
+
 static void
 say_plan(MskOperation *op, const MskOperator *who, const MskWork *work)
 {
@@ -50,7 +63,7 @@ say_plan(MskOperation *op, const MskOperator *who, const MskWork *work)
 
     msk_operation_say(op, "Plan for the %s:", title);
     msk_operation_say_steps(op, work, NULL);
-    if (work->steps->len == 0) {
+    if (msk_work_count_steps(work, MSK_STEP_SKIPPED) == work->steps->len) {
         msk_operation_say(op, "  %s",
                           work->kind == MSK_WORK_POWER_ON ? "its fence devices switch it on"
                                                           : "no instance has to move");
@@ -59,6 +72,13 @@ say_plan(MskOperation *op, const MskOperator *who, const MskWork *work)
                                 ? msk_find_drain_risk(who->context, work)
                                 : NULL;
 
+    if (work->kind == MSK_WORK_DRAIN && count_doubtful(work) > 0) {
+        msk_operation_say(op,
+                          "Warning: %u of the migrations may fail, and the drain with them. "
+                          "--unmovable or --stop-unmovable says what happens to such an instance "
+                          "instead.",
+                          count_doubtful(work));
+    }
     if (risk != NULL) {
         msk_operation_say(op, "Warning: %s.", risk);
     }
@@ -99,8 +119,7 @@ order_prepared(MskOperation *op, const MskOperator *who, const MskWork *work, GE
 static bool
 order(MskOperation *op, const MskOperator *who, const MskWork *wanted, GError **error)
 {
-    g_autoptr(MskWork) work =
-        msk_prepare_work(who, wanted, msk_operation_flag(op, "stop_unmovable"), error);
+    g_autoptr(MskWork) work = msk_prepare_work(who, wanted, error);
 
     return order_prepared(op, who, work, error);
 }
@@ -114,14 +133,91 @@ order_for_host(MskOperation *op, const MskOperator *who, MskWorkKind kind, const
     return order(op, who, wanted, error);
 }
 
+/* @target: (inout) (nullable) a name or UUID as it was typed, which becomes the host's name. */
+static bool
+resolve_target(const MskOperation *op, const MskWork *drain, char **target, GError **error)
+{
+    if (*target == NULL) {
+        return true;
+    }
+    g_autoptr(MskHost) host = msk_find_host(op->store, *target, error);
+
+    if (host == NULL) {
+        return false;
+    }
+    if (g_str_equal(host->uuid, drain->host_uuid)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "host %s cannot be the target of its own drain; nothing was changed. Name "
+                    "another host, or none",
+                    host->name);
+        return false;
+    }
+    g_free(*target);
+    *target = g_strdup(host->name);
+    return true;
+}
+
+static bool
+read_choices(const MskOperation *op, MskWork *drain, GError **error)
+{
+    MskWorkChoices *choices = &drain->choices;
+
+    if (!msk_work_choices_parse_method(choices, msk_operation_text(op, "method", NULL), error) ||
+        !msk_work_choices_parse_fallbacks(choices, msk_operation_text(op, "unmovable", NULL),
+                                          error) ||
+        !msk_work_choices_parse_instances(choices, msk_operation_text(op, "instances", NULL),
+                                          error)) {
+        return false;
+    }
+    if (msk_operation_flag(op, "stop_unmovable")) {
+        choices->fallbacks |= MSK_METHOD_BIT(MSK_METHOD_STOP);
+    }
+    choices->moves_stopped = msk_operation_flag(op, "move_stopped");
+    choices->target = g_strdup(msk_operation_text(op, "target", NULL));
+    for (unsigned i = 0; choices->instances != NULL && i < choices->instances->len; i++) {
+        MskInstanceChoice *choice = g_ptr_array_index(choices->instances, i);
+
+        if (!resolve_target(op, drain, &choice->target, error)) {
+            return false;
+        }
+    }
+    return resolve_target(op, drain, &choices->target, error);
+}
+
 bool
 msk_operate_host_drain(MskOperation *op, GError **error)
 {
     MskOperator who;
     g_autoptr(MskHostRecord) status = msk_operation_host(op, error);
+    g_autoptr(MskWork) wanted = status != NULL ? new_work(op, MSK_WORK_DRAIN, status->host) : NULL;
 
-    return status != NULL && msk_operation_open_backend(op, &who, error) &&
-           order_for_host(op, &who, MSK_WORK_DRAIN, status->host, error);
+    return wanted != NULL && read_choices(op, wanted, error) &&
+           msk_operation_open_backend(op, &who, error) && order(op, &who, wanted, error);
+}
+
+/* @ret: (out) whether a drain has stopped instances of the host that nothing has started since. */
+static bool
+find_stopped(const MskOperation *op, const MskHost *host, bool *ret, GError **error)
+{
+    g_autoptr(GPtrArray) origins = NULL;
+
+    if (msk_store_origins(op->store, host->uuid, &origins, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    *ret = false;
+    for (unsigned i = 0; i < origins->len; i++) {
+        *ret = *ret || ((const MskOrigin *) origins->pdata[i])->place == NULL;
+    }
+    return true;
+}
+
+static bool
+start_stopped(MskOperation *op, const MskOperator *who, const MskHost *host, GError **error)
+{
+    g_autoptr(MskWork) wanted = new_work(op, MSK_WORK_MOVE_BACK, host);
+
+    wanted->choices.only_starts = true;
+    return order(op, who, wanted, error);
 }
 
 bool
@@ -136,7 +232,7 @@ static bool
 move_back_later(MskOperation *op, const MskOperator *who, const MskHost *host, GError **error)
 {
     g_autoptr(MskWork) wanted = new_work(op, MSK_WORK_MOVE_BACK, host);
-    g_autoptr(MskWork) work = msk_prepare_work(who, wanted, false, error);
+    g_autoptr(MskWork) work = msk_prepare_work(who, wanted, error);
 
     if (work == NULL || msk_work_count_steps(work, MSK_STEP_SKIPPED) < work->steps->len) {
         return order_prepared(op, who, work, error);
@@ -167,12 +263,21 @@ msk_operate_host_return(MskOperation *op, GError **error)
     if (!msk_operation_open_backend(op, &who, error)) {
         return false;
     }
+    bool has_stopped = false;
+
+    if (!find_stopped(op, host, &has_stopped, error)) {
+        return false;
+    }
     bool is_dry_run = msk_operation_end_dry_run(op);
-    bool is_in_use = (moves_back || is_dry_run) && msk_host_is_in_use(&who, status);
+    bool is_in_use = (moves_back || has_stopped || is_dry_run) && msk_host_is_in_use(&who, status);
 
     if (is_in_use && moves_back) {
         return (is_dry_run || msk_await_readiness(&who, status, error)) &&
                move_back_later(op, &who, host, error);
+    }
+    if (is_in_use && has_stopped) {
+        return (is_dry_run || msk_await_readiness(&who, status, error)) &&
+               start_stopped(op, &who, host, error);
     }
     if (is_in_use) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -186,7 +291,8 @@ msk_operate_host_return(MskOperation *op, GError **error)
                       is_dry_run ? "would be taken back, if it is alive and has no recovery, and "
                                    "once its monitors check in and it reaches its storages"
                                  : "is back in service");
-    return !moves_back || order_for_host(op, &who, MSK_WORK_MOVE_BACK, host, error);
+    return moves_back ? order_for_host(op, &who, MSK_WORK_MOVE_BACK, host, error)
+                      : !has_stopped || start_stopped(op, &who, host, error);
 }
 
 /* The engine's fence devices are often readable only for its own user. It has the last word. */

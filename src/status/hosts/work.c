@@ -28,7 +28,7 @@ add_lines(GString *out, const MskWork *work)
     g_string_append_printf(out, "%.10s %.8s UTC  %-9s  %s, by %s\n", since,
                            since + strlen("2026-01-02T"), msk_work_state_name(work->state), title,
                            work->user);
-    if (is_open && !work->is_claimed) {
+    if (is_open && !work->is_claimed && !work->is_stale) {
         g_string_append(out, "    waiting: no masakari-engine has taken it\n");
     } else if (reason != NULL) {
         g_string_append_printf(out, "    %s%s\n", is_open ? "waiting: " : "", reason);
@@ -37,7 +37,8 @@ add_lines(GString *out, const MskWork *work)
         const MskWorkStep *step = g_ptr_array_index(work->steps, i);
         g_autofree char *text = msk_step_text(step);
 
-        if (is_open || (step->state == MSK_STEP_FAILED && msk_work_is_for_host(work))) {
+        if (is_open || step->is_left_running ||
+            (step->state == MSK_STEP_FAILED && msk_work_is_for_host(work))) {
             g_string_append_printf(out, "    %s\n", text);
         }
     }

@@ -7,7 +7,8 @@
 
 #define COLUMNS(w)                                                                                 \
     w "uuid, " w "kind, " w "host_uuid, " w "user_name, " w "automatic, " w "ordered_at, " w       \
-      "state, " w "cancelled_by, " w "engine_uuid, " w "reason, " w "steps, " w "user_reason"
+      "state, " w "cancelled_by, " w "engine_uuid, " w "reason, " w "steps, " w "user_reason, " w  \
+      "choices, " w "attended_at, " w "stale"
 #define SELECT_WORK                                                                                \
     "SELECT " COLUMNS(                                                                             \
         "w.") ", h.name, h.failover_segment_id, (SELECT COUNT(*) FROM masakari_c_engines e WHERE " \
@@ -32,7 +33,8 @@ static const char *const state_names[] = {
 static const char *const action_names[] = {
     [MSK_STEP_MIGRATE] = "migrate",     [MSK_STEP_RELOCATE] = "relocate",
     [MSK_STEP_START] = "start",         [MSK_STEP_SHUT_DOWN] = "shut_down",
-    [MSK_STEP_POWER_OFF] = "power_off",
+    [MSK_STEP_POWER_OFF] = "power_off", [MSK_STEP_COLD_MIGRATE] = "cold_migrate",
+    [MSK_STEP_LEAVE] = "leave",
 };
 
 static const char *const step_state_names[] = {
@@ -76,6 +78,8 @@ free_step(void *data)
     g_free(self->source);
     g_free(self->target);
     g_free(self->message);
+    g_strfreev(self->refused_by);
+    g_free(self->failure);
     g_free(self);
 }
 
@@ -90,6 +94,8 @@ copy_step(const void *data, G_GNUC_UNUSED void *unused)
     copy->source = g_strdup(self->source);
     copy->target = g_strdup(self->target);
     copy->message = g_strdup(self->message);
+    copy->failure = g_strdup(self->failure);
+    copy->refused_by = g_strdupv(self->refused_by);
     return copy;
 }
 
@@ -121,6 +127,7 @@ msk_work_copy(const MskWork *self)
     copy->cancelled_by = g_strdup(self->cancelled_by);
     copy->engine_uuid = g_strdup(self->engine_uuid);
     copy->reason = g_strdup(self->reason);
+    copy->choices = msk_work_choices_copy(&self->choices);
     copy->steps = g_ptr_array_copy(self->steps, copy_step, NULL);
     return copy;
 }
@@ -138,6 +145,7 @@ msk_work_free(MskWork *self)
         g_free(self->cancelled_by);
         g_free(self->engine_uuid);
         g_free(self->reason);
+        msk_work_choices_clear(&self->choices);
         g_ptr_array_unref(self->steps);
         g_free(self);
     }
@@ -205,13 +213,44 @@ msk_step_set(MskWorkStep *self, MskStepState state, const char *message)
     self->message = copy;
 }
 
+MskStepAction
+msk_step_kind(const MskWorkStep *self)
+{
+    return self->is_staged ? MSK_STEP_COLD_MIGRATE : self->action;
+}
+
+const char *
+msk_step_host(const MskWorkStep *self)
+{
+    return self->is_staged && self->action == MSK_STEP_START && !self->is_undone ? self->target
+                                                                                 : self->source;
+}
+
+bool
+msk_step_is_midway(const MskWorkStep *self)
+{
+    return self->is_staged && self->action != MSK_STEP_SHUT_DOWN && self->state <= MSK_STEP_ONGOING;
+}
+
+bool
+msk_step_is_blocked(const MskWorkStep *self)
+{
+    return self->state == MSK_STEP_FAILED && self->n_tries == 0;
+}
+
+unsigned
+msk_step_count_refusals(const MskWorkStep *self)
+{
+    return self->refused_by != NULL ? g_strv_length(self->refused_by) : 0;
+}
+
 const MskWork *
 msk_work_find(const GPtrArray *all, MskWorkKind kind, const char *host_uuid)
 {
     for (unsigned i = 0; i < all->len; i++) {
         const MskWork *work = g_ptr_array_index(all, i);
 
-        if (work->kind == kind && g_strcmp0(work->host_uuid, host_uuid) == 0) {
+        if (work->kind == kind && !work->is_stale && g_strcmp0(work->host_uuid, host_uuid) == 0) {
             return work;
         }
     }
@@ -230,8 +269,9 @@ msk_work_title(const MskWork *self)
     };
     const MskWorkStep *step =
         !msk_work_is_for_host(self) && self->steps->len > 0 ? self->steps->pdata[0] : NULL;
-    g_autofree char *title =
-        g_strconcat(titles[self->kind], step != NULL ? step->name : self->host, NULL);
+    g_autofree char *title = g_strconcat(
+        self->choices.only_starts ? "start of the instances of host " : titles[self->kind],
+        step != NULL ? step->name : self->host, NULL);
 
     return msk_escape_controls(title);
 }
@@ -241,6 +281,8 @@ msk_step_text(const MskWorkStep *self)
 {
     static const char *const words[][MSK_STEP_FAILED + 1] = {
         [MSK_STEP_MIGRATE] = {"will be migrated", "migrating", "migrated", "stays", "not migrated"},
+        [MSK_STEP_COLD_MIGRATE] = {"will be shut down and cold-migrated", "cold-migrating",
+                                   "cold-migrated", "stays", "not cold-migrated"},
         [MSK_STEP_RELOCATE] = {"is off, and will be moved", "moving", "moved", "stays",
                                "not moved"},
         [MSK_STEP_START] = {"will be started", "starting", "started", "left alone", "not started"},
@@ -248,13 +290,16 @@ msk_step_text(const MskWorkStep *self)
                                 "not shut down"},
         [MSK_STEP_POWER_OFF] = {"will be powered off", "powering off", "powered off", "left alone",
                                 "not powered off"},
+        [MSK_STEP_LEAVE] = {"stays", "stays", "stays", "stays", "stays"},
     };
-    bool is_blocked =
-        self->state == MSK_STEP_FAILED && self->n_tries == 0 && self->action <= MSK_STEP_RELOCATE;
+    MskStepAction kind = msk_step_kind(self);
+    const char *blocked = kind <= MSK_STEP_RELOCATE    ? "cannot move"
+                          : kind == MSK_STEP_SHUT_DOWN ? "cannot be shut down"
+                                                       : words[kind][MSK_STEP_FAILED];
     g_autoptr(GString) text = g_string_new(self->name);
 
     g_string_append_printf(text, ": %s",
-                           is_blocked ? "cannot move" : words[self->action][self->state]);
+                           msk_step_is_blocked(self) ? blocked : words[kind][self->state]);
     if (self->target != NULL && self->state <= MSK_STEP_DONE) {
         g_string_append_printf(text, " to %s", self->target);
     }
@@ -273,6 +318,26 @@ text_of(const json_t *object, const char *key)
     return json_string_value(json_object_get(object, key));
 }
 
+static unsigned
+number_of(const json_t *object, const char *key)
+{
+    return (unsigned) json_integer_value(json_object_get(object, key));
+}
+
+/* Returns: (transfer full) (nullable) */
+static GStrv
+read_names(const json_t *list)
+{
+    GStrv names = json_array_size(list) > 0 ? g_new0(char *, json_array_size(list) + 1) : NULL;
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *name = json_string_value(json_array_get(list, i));
+
+        names[i] = g_strdup(name != NULL ? name : "");
+    }
+    return names;
+}
+
 static void
 read_steps(MskWork *self, const char *text)
 {
@@ -287,10 +352,24 @@ read_steps(MskWork *self, const char *text)
         msk_step_set(step, (MskStepState) MSK_ROWS_INDEX(step_state_names, text_of(one, "state")),
                      text_of(one, "message"));
         step->target = g_strdup(text_of(one, "target"));
-        step->n_tries = (unsigned) json_integer_value(json_object_get(one, "tries"));
-        step->domain_id = (unsigned) json_integer_value(json_object_get(one, "domain_id"));
+        step->n_tries = number_of(one, "tries");
+        step->domain_id = number_of(one, "domain_id");
         step->is_grouped = json_is_true(json_object_get(one, "grouped"));
         step->has_autostart = json_is_true(json_object_get(one, "autostart"));
+        step->is_steered = json_is_true(json_object_get(one, "steered"));
+        step->refused_by = read_names(json_object_get(one, "refused_by"));
+        step->fallbacks = number_of(one, "fallbacks");
+        step->failed_methods = number_of(one, "failed_methods");
+        step->failure = g_strdup(text_of(one, "failure"));
+        step->is_left_running = json_is_true(json_object_get(one, "left_running"));
+        step->is_doubtful = json_is_true(json_object_get(one, "doubtful"));
+        step->is_harmed = json_is_true(json_object_get(one, "harmed"));
+        step->is_staged = json_is_true(json_object_get(one, "staged")) && step->target != NULL;
+        step->is_undone = json_is_true(json_object_get(one, "undone"));
+        /* Earlier releases noted --stop-unmovable only in the action. */
+        if (json_object_get(one, "fallbacks") == NULL && step->action == MSK_STEP_SHUT_DOWN) {
+            step->fallbacks = MSK_METHOD_BIT(MSK_METHOD_STOP);
+        }
     }
 }
 
@@ -312,11 +391,14 @@ read_work(MskDbStatement *row)
     self->steps = g_ptr_array_new_with_free_func(free_step);
     read_steps(self, msk_db_text(row, 10));
     self->user_reason = msk_db_dup(row, 11);
-    self->host = msk_db_dup(row, 12);
-    self->segment_uuid = msk_db_dup(row, 13);
-    self->is_claimed = msk_db_int(row, 14) != 0;
-    self->ahead_us = msk_db_int(row, 15);
-    self->is_segment_disabled = msk_db_int(row, 16) != 0;
+    self->choices = msk_work_choices_load(msk_db_text(row, 12));
+    self->attended_at.us = msk_db_int(row, 13);
+    self->is_stale = msk_db_int(row, 14) != 0;
+    self->host = msk_db_dup(row, 15);
+    self->segment_uuid = msk_db_dup(row, 16);
+    self->is_claimed = msk_db_int(row, 17) != 0;
+    self->ahead_us = msk_db_int(row, 18);
+    self->is_segment_disabled = msk_db_int(row, 19) != 0;
     return self;
 }
 
@@ -398,6 +480,7 @@ read_origin(MskDbStatement *row)
     self->instance_uuid = msk_db_dup(row, 0);
     self->name = msk_db_dup(row, 1);
     self->place = msk_db_dup(row, 2);
+    self->taken_by = (MskStepAction) MSK_ROWS_INDEX(action_names, msk_db_text(row, 3));
     return self;
 }
 
@@ -415,8 +498,8 @@ free_origin(void *data)
 MskStoreResult
 msk_store_origins(MskStore *self, const char *host_uuid, GPtrArray **ret, GError **error)
 {
-    const List list = {"SELECT instance_uuid, name, place FROM masakari_c_origins WHERE host_uuid "
-                       "= ? ORDER BY instance_uuid",
+    const List list = {"SELECT instance_uuid, name, place, taken_by FROM masakari_c_origins WHERE "
+                       "host_uuid = ? ORDER BY instance_uuid",
                        host_uuid, read_origin, free_origin, NULL};
 
     return read_list(self, list, ret, error);
@@ -427,40 +510,54 @@ msk_store_origins(MskStore *self, const char *host_uuid, GPtrArray **ret, GError
 /* Bytes of a step's name or message. The steps of the largest host have to fit into one packet. */
 #define MAX_STEP_TEXT 2048
 
+static json_t *
+pack_step(const MskWorkStep *step)
+{
+    g_autofree char *name = msk_db_shorten(step->name != NULL ? step->name : "", MAX_STEP_TEXT);
+    g_autofree char *message =
+        step->message != NULL ? msk_db_shorten(step->message, MAX_STEP_TEXT) : NULL;
+    g_autofree char *failure =
+        step->failure != NULL ? msk_db_shorten(step->failure, MAX_STEP_TEXT) : NULL;
+    json_t *refused_by = json_array();
+
+    for (unsigned i = 0; i < msk_step_count_refusals(step); i++) {
+        (void) json_array_append_new(refused_by,
+                                     json_string(step->refused_by[i])); /* needs only memory */
+    }
+    return json_pack(
+        "{s:s, s:s, s:s, s:s, s:s, s:s*, s:s*, s:i, s:I, s:b, s:b, s:b, s:o, s:i, s:i, s:b, s:b, "
+        "s:b, s:b, s:s*, s:b}",
+        "instance", step->instance_uuid, "name", name, "action", action_names[step->action],
+        "state", step_state_names[step->state], "source", step->source, "target", step->target,
+        "message", message, "tries", (int) step->n_tries, "domain_id", (json_int_t) step->domain_id,
+        "grouped", step->is_grouped, "autostart", step->has_autostart, "steered", step->is_steered,
+        "refused_by", refused_by, "fallbacks", (int) step->fallbacks, "failed_methods",
+        (int) step->failed_methods, "doubtful", step->is_doubtful, "harmed", step->is_harmed,
+        "staged", step->is_staged, "undone", step->is_undone, "failure", failure, "left_running",
+        step->is_left_running);
+}
+
 static char *
 dump_steps(const MskWork *self)
 {
     json_auto_t *steps = json_array();
 
     for (unsigned i = 0; i < self->steps->len; i++) {
-        const MskWorkStep *step = g_ptr_array_index(self->steps, i);
-        g_autofree char *name = msk_db_shorten(step->name != NULL ? step->name : "", MAX_STEP_TEXT);
-        g_autofree char *message =
-            step->message != NULL ? msk_db_shorten(step->message, MAX_STEP_TEXT) : NULL;
-
-        (void) json_array_append_new(
-            steps,
-            json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*, s:s*, s:i, s:I, s:b, s:b}", "instance",
-                      step->instance_uuid, "name", name, "action", action_names[step->action],
-                      "state", step_state_names[step->state], "source", step->source, "target",
-                      step->target, "message", message, "tries", (int) step->n_tries, "domain_id",
-                      (json_int_t) step->domain_id, "grouped", step->is_grouped, "autostart",
-                      step->has_autostart)); /* needs only memory */
+        (void) json_array_append_new(steps, pack_step(self->steps->pdata[i])); /* as above */
     }
     return json_dumps(steps, JSON_COMPACT);
 }
 
 static bool
-write_origin(MskDb *db, const char *host_uuid, const char *instance_uuid, const char *name,
-             const char *place, GError **error)
+write_origin(MskDb *db, const char *host_uuid, const MskWorkStep *step, GError **error)
 {
-    return msk_db_run(
-        db,
-        "REPLACE INTO masakari_c_origins (instance_uuid, host_uuid, name, place) VALUES (?, ?, ?, "
-        "?)",
-        MSK_DB_ARGS(MSK_DB_T(instance_uuid), MSK_DB_T(host_uuid), MSK_DB_NAME(name),
-                    MSK_DB_NAME(place)),
-        NULL, error);
+    return msk_db_run(db,
+                      "REPLACE INTO masakari_c_origins (instance_uuid, host_uuid, name, place, "
+                      "taken_by) VALUES (?, ?, ?, ?, ?)",
+                      MSK_DB_ARGS(MSK_DB_T(step->instance_uuid), MSK_DB_T(host_uuid),
+                                  MSK_DB_NAME(step->name), MSK_DB_NAME(step->target),
+                                  MSK_DB_T(action_names[msk_step_kind(step)])),
+                      NULL, error);
 }
 
 /* Whatever else is done to an instance, it was moved again, or is back. */
@@ -468,8 +565,7 @@ static bool
 follow_step(MskDb *db, const MskWork *work, const MskWorkStep *step, GError **error)
 {
     if (work->kind == MSK_WORK_DRAIN) {
-        return write_origin(db, work->host_uuid, step->instance_uuid, step->name, step->target,
-                            error);
+        return write_origin(db, work->host_uuid, step, error);
     }
     bool is_moved = work->kind == MSK_WORK_MOVE || work->kind == MSK_WORK_MOVE_BACK;
 
@@ -482,22 +578,28 @@ bool
 msk_store_write_work(MskDb *db, const MskWork *self, const MskWorkStep *done, GError **error)
 {
     g_autofree char *steps = dump_steps(self);
+    g_autofree char *choices = msk_work_choices_dump(&self->choices);
     /* What has not come back by then stays where it is. */
     bool is_back =
         self->kind == MSK_WORK_MOVE_BACK && self->state == MSK_WORK_DONE && !self->is_automatic;
 
     return (done == NULL || follow_step(db, self, done, error)) &&
-           (!is_back || msk_db_run(db, "DELETE FROM masakari_c_origins WHERE host_uuid = ?",
-                                   MSK_DB_ARGS(MSK_DB_T(self->host_uuid)), NULL, error)) &&
+           (!is_back ||
+            msk_db_run(
+                db,
+                "DELETE FROM masakari_c_origins WHERE host_uuid = ? AND (? = 0 OR place IS NULL)",
+                MSK_DB_ARGS(MSK_DB_T(self->host_uuid), MSK_DB_I(self->choices.only_starts)), NULL,
+                error)) &&
            msk_db_run(db,
                       "REPLACE INTO masakari_c_work (" COLUMNS(
-                          "") ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                          "") ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
                       MSK_DB_ARGS(MSK_DB_T(self->uuid), MSK_DB_T(kind_names[self->kind]),
                                   MSK_DB_T(self->host_uuid), MSK_DB_T(self->user),
                                   MSK_DB_I(self->is_automatic), MSK_DB_I(self->ordered_at.us),
                                   MSK_DB_T(state_names[self->state]), MSK_DB_T(self->cancelled_by),
                                   msk_rows_key(self->engine_uuid), MSK_DB_PROSE(self->reason),
-                                  MSK_DB_T(steps), MSK_DB_T(self->user_reason)),
+                                  MSK_DB_T(steps), MSK_DB_T(self->user_reason), MSK_DB_T(choices),
+                                  MSK_DB_I(self->attended_at.us), MSK_DB_I(self->is_stale)),
                       NULL, error);
 }
 

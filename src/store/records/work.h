@@ -18,6 +18,7 @@
 
 #include "base/clocks.h"
 #include "store/db/store.h"
+#include "store/records/work_choices.h"
 #include "store/tables/host.h"
 
 typedef enum {
@@ -36,10 +37,12 @@ typedef enum { MSK_WORK_OPEN, MSK_WORK_DONE, MSK_WORK_FAILED, MSK_WORK_CANCELLED
 
 typedef enum {
     MSK_STEP_MIGRATE,
-    MSK_STEP_RELOCATE, /* the definition of an instance that is off */
+    MSK_STEP_COLD_MIGRATE,
+    MSK_STEP_RELOCATE, /* an instance that is off */
     MSK_STEP_START,
     MSK_STEP_SHUT_DOWN,
     MSK_STEP_POWER_OFF,
+    MSK_STEP_LEAVE, /* always skipped; it tells the operator what a drain leaves behind */
 } MskStepAction;
 
 typedef enum {
@@ -56,14 +59,30 @@ typedef struct {
     char *name; /* its owner's text; the UUID if it has none */
     MskStepAction action;
     MskStepState state;
-    char *source;  /* the name of its host */
-    char *target;  /* (nullable) NULL: Nova's scheduler chooses */
-    char *message; /* (nullable) why it is stopped, skipped or has failed */
+    char *source; /* the name of its host */
+    char *target; /* (nullable) NULL: Nova's scheduler chooses */
+    /* (nullable) A warning of the plan, or why it is stopped, skipped or has failed. */
+    char *message;
     unsigned n_tries;
     bool is_grouped;    /* Nova's scheduler does not see where other members are going */
     unsigned domain_id; /* of the QEMU process that the last request was for; see MskServer */
     bool has_autostart; /* in libvirt, which does not migrate the flag */
-    bool cannot_stop;   /* such as paused, so it would not shut down either; not stored */
+
+    bool is_steered;  /* the planner has chosen the target, and may choose another */
+    GStrv refused_by; /* (nullable) such targets, to which a try has failed */
+
+    /* Bits of MskDrainMethod. */
+    unsigned fallbacks;      /* that the operator has seen for it in the plan */
+    unsigned failed_methods; /* that were tried in vain */
+    unsigned possible;       /* that could work, where the step is blocked; not stored */
+    char *failure;           /* (nullable) why the last of the failed methods has */
+    bool is_doubtful;        /* the plan has warned that it may fail, so its fallbacks apply then */
+    bool is_left_running;    /* of LEAVE; otherwise the instance is off */
+    bool is_harmed;          /* the request has left the instance broken */
+
+    /* Without Nova, a cold migration has the actions SHUT_DOWN, RELOCATE and START in turn. */
+    bool is_staged;
+    bool is_undone; /* the second has failed, so the third is for the source */
 } MskWorkStep;
 
 typedef struct MskWork {
@@ -78,13 +97,16 @@ typedef struct MskWork {
     bool is_automatic; /* an option has ordered it */
     MskRecordTime ordered_at;
     int64_t ahead_us; /* for msk_to_wall() */
+    MskWorkChoices choices;
 
     MskWorkState state;
-    char *cancelled_by; /* (nullable) */
-    char *engine_uuid;  /* (nullable) the last one that has claimed it */
-    bool is_claimed;    /* that engine is still registered; not stored */
-    char *reason;       /* (nullable) why it waits, or has failed */
-    GPtrArray *steps;   /* MskWorkStep */
+    char *cancelled_by;        /* (nullable) */
+    char *engine_uuid;         /* (nullable) the last one that has claimed it */
+    bool is_claimed;           /* that engine is still registered; not stored */
+    MskRecordTime attended_at; /* when an engine last had it, to a few minutes; or 0 */
+    bool is_stale;             /* that was so long ago that it waits for the operator */
+    char *reason;              /* (nullable) why it waits, or has failed */
+    GPtrArray *steps;          /* MskWorkStep */
 } MskWork;
 
 /** msk_work_new: Returns: (transfer full) open, and without steps. */
@@ -105,14 +127,31 @@ unsigned msk_work_count_steps(const MskWork *self, MskStepState state);
 /** msk_step_set: @message: (nullable) may be the step's own. */
 void msk_step_set(MskWorkStep *self, MskStepState state, const char *message);
 
-/** msk_work_find: @all: (element-type MskWork) Returns: (nullable) the first of that kind and host.
- */
+/** msk_step_kind: its action as operators know it, which for all stages is COLD_MIGRATE. */
+MskStepAction msk_step_kind(const MskWorkStep *self);
+/** msk_step_host: Returns: the name of the host that carries out its present action. */
+const char *msk_step_host(const MskWorkStep *self);
+/** msk_step_is_midway: whether its instance is off between the stages of a cold migration. */
+bool msk_step_is_midway(const MskWorkStep *self);
+/** msk_step_is_blocked: whether the plan says that it cannot be done. */
+bool msk_step_is_blocked(const MskWorkStep *self);
+unsigned msk_step_count_refusals(const MskWorkStep *self);
+
+/** msk_work_find: @all: (element-type MskWork)
+ *  Returns: (nullable) the first of that kind and host that is not stale. */
 const MskWork *msk_work_find(const GPtrArray *all, MskWorkKind kind, const char *host_uuid);
 
 static inline bool
 msk_work_is_for_host(const MskWork *self)
 {
     return self->kind < MSK_WORK_MOVE;
+}
+
+/** msk_work_is_new: whether it has yet to be stored, so that its plan is the operator's. */
+static inline bool
+msk_work_is_new(const MskWork *self)
+{
+    return self->ordered_at.us == 0;
 }
 
 /* These return (static) the word that is stored, and that scripts and metrics see. */
@@ -142,6 +181,7 @@ typedef struct {
     char *name; /* (nullable) */
     /* (nullable) The name of the host to which it was taken. NULL: a drain has stopped it. */
     char *place;
+    MskStepAction taken_by; /* with a place; MIGRATE also for an evacuation */
 } MskOrigin;
 
 /** msk_store_origins: @ret: (element-type MskOrigin) what was taken from a host. Returns: DONE. */

@@ -53,6 +53,34 @@ def test_an_instance_is_moved_stopped_and_started():
         assert "a: cannot move: no other host" in refusal(site, "host drain h1")
 
 
+def test_snapshots_move_with_their_instance():
+    with KvmHosts(("h1", "h2"), nfs=True) as site:
+        site.engine()
+        site.guest("h1", "a")
+        site.hosts["h1"].virsh("snapshot-create-as", "a", "before", "--disk-only")
+        assert "a: cannot move: libvirt live-migrates no domain that has snapshots" in refusal(
+            site, "host drain h1")
+        done(site.services, "instance stop a --force")
+        assert "a: stays: it is off" in done(site.services, "host drain h1 --dry-run")
+        assert "a: moved to h2" in done(site.services, "host drain h1 --move-stopped")
+        assert site.hosts["h2"].virsh("snapshot-current", "a", "--name").strip() == "before"
+
+
+@pytest.mark.full
+def test_a_cold_migration():
+    with KvmHosts(("h1", "h2"), nfs=True) as site:
+        site.engine()
+        uuid = site.guest("h1", "a")
+        writer = site.disks[0].wait_writer()
+        begin_stop(site, "host drain h1 --method cold")
+        time.sleep(1)  # the request follows its record
+        site.hosts["h1"].virsh("destroy", "a")
+        assert "a: cold-migrated to h2" in done(site.services, "work follow h1")
+        site.disks[0].wait_writer(but=writer)
+        assert guest_known(site.services, "h2", uuid)
+        wait_until(lambda: site.where("a") == {"h2": "running"}, 60, "h1 to be cleaned")
+
+
 @pytest.mark.full
 def test_a_migration_that_takes_too_long_is_aborted(monkeypatch):
     # That guest fills enough memory for its migration to outlast the limit.
@@ -123,7 +151,7 @@ def begin_stop(site, line):
     wait_until(lambda: "ongoing" in site.status("work", "--json"), 60, "the request")
 
 
-def test_a_move_back_starts_a_transient_instance_that_the_drain_has_stopped_and_only_that():
+def test_a_return_starts_a_transient_instance_that_the_drain_has_stopped_and_only_that():
     with KvmHosts(("h1",), nfs=True) as site:
         site.engine()
         host = site.hosts["h1"]
@@ -142,6 +170,10 @@ def test_a_move_back_starts_a_transient_instance_that_the_drain_has_stopped_and_
 
         drain()
         done(site.services, "host return h1")
+        assert site.where("a") == {"h1": "running"}
+
+        drain()
+        done(site.services, "host maintenance h1 off")
         host.virsh("start", "a")
         wait_until(lambda: guest_known(site.services, "h1", uuid) == 1, 60, "the start")
         host.virsh("destroy", "a")
