@@ -126,6 +126,18 @@ msk_cut_off_covers(const char *line, const MskStorageReport *report, const char 
     return true;
 }
 
+/* Reef before 18.2.5 prints the score of a pool as a bare inf, so only this value is parsed. */
+json_t *
+msk_blocklist_ranges(const char *osd_dump)
+{
+    static const char key[] = "\"range_blocklist\":";
+    const char *at = g_strrstr(osd_dump, key);
+    json_auto_t *ranges =
+        at != NULL ? json_loads(at + strlen(key), JSON_DISABLE_EOF_CHECK, NULL) : NULL;
+
+    return json_is_object(ranges) ? json_incref(ranges) : NULL;
+}
+
 MskFenceDevice *
 msk_fence_plan_take_blocklist(MskFencePlan *plan)
 {

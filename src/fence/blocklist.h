@@ -45,6 +45,10 @@ char *msk_cut_off_find(const char *output);
 bool msk_cut_off_covers(const char *line, const MskStorageReport *report,
                         const char *instance_uuid);
 
+/** msk_blocklist_ranges: @osd_dump: of `ceph osd dump` as JSON, which need not be valid elsewhere.
+ *  Returns: (transfer full) (nullable) {entry: its expiry}; NULL if that Ceph has no ranges. */
+json_t *msk_blocklist_ranges(const char *osd_dump);
+
 /** msk_fence_plan_take_blocklist: removes the devices with that agent from @plan.
  *  Returns: (transfer full) (nullable) the first of them. */
 MskFenceDevice *msk_fence_plan_take_blocklist(MskFencePlan *plan);

@@ -285,10 +285,9 @@ count_entries(const Agent *self, const GArray *own, unsigned *ret_n_listed, unsi
               GError **error)
 {
     g_autofree char *text = dump(self, "osd dump", error);
-    json_auto_t *map = text != NULL ? json_loads(text, 0, NULL) : NULL;
-    json_t *entries = json_object_get(map, "range_blocklist");
+    json_auto_t *entries = text != NULL ? msk_blocklist_ranges(text) : NULL;
 
-    if (!json_is_object(entries)) {
+    if (entries == NULL) {
         return text != NULL &&
                refuse(error, "this Ceph cannot block ranges; that needs 16.2.11 or later");
     }
@@ -364,6 +363,8 @@ act_on_host(Agent *self, const char *action, GError **error)
 
     if (own == NULL || (!is_on && !check_hosts(self, own, error)) ||
         !connect_to_ceph(self, error) || (!is_on && !check_daemons(self, own, error)) ||
+        /* No entry is added that could not be read back. */
+        (is_off && !count_entries(self, own, &n_listed, &n_lasting, error)) ||
         ((is_on || is_off) && !change_entries(self, own, is_on ? "rm" : "add", error)) ||
         !count_entries(self, own, &n_listed, &n_lasting, error)) {
         return FAILED;

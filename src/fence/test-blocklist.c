@@ -54,11 +54,23 @@ test_covers(void)
     g_assert_false(msk_cut_off_covers(LINE, NULL, UUID));
 }
 
+static void
+test_osd_dump(void)
+{
+    json_auto_t *ranges = msk_blocklist_ranges(
+        "{\"pools\":[{\"read_balance\":{\"score_acting\":inf,\"score_stable\":-nan}}],"
+        "\"range_blocklist\":{\"cidr:10.1.0.7:0/32\":\"2036-01-02T03:04:05\"},\"x\":inf}");
+
+    g_assert_nonnull(json_object_get(ranges, "cidr:10.1.0.7:0/32"));
+    g_assert_null(msk_blocklist_ranges("{\"blocklist\":{}}"));
+}
+
 int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/blocklist/ranges", test_ranges);
     g_test_add_func("/blocklist/covers", test_covers);
+    g_test_add_func("/blocklist/osd-dump", test_osd_dump);
     return g_test_run();
 }
