@@ -44,6 +44,7 @@ typedef struct SimHost {
     int64_t died_us;   /* the last time, on sim_now_us() */
     bool compute_dead; /* only its nova-compute does not run */
     bool libvirtd_down;
+    bool starts_hang;         /* a plain KVM host has lost a storage that no probe covers */
     bool monitor_dead;        /* it neither checks in nor reports its storage */
     bool full;                /* takes no servers */
     unsigned slots;           /* servers that Placement lets it have; 0: any number */
@@ -126,6 +127,7 @@ typedef struct {
     unsigned ran_on;                  /* a bit for each host that went down while it ran there */
     const SimHost *storage_failed_on; /* (nullable) */
     bool paused_by_storage;
+    bool is_in_second_pool; /* which never fails */
     bool had_io_errors;     /* its present guest */
     unsigned reported_life; /* the life whose end a monitor has reported */
     unsigned impaired_life; /* the life of which a monitor said that the guest or a disk hangs */

@@ -336,6 +336,11 @@ start(const Request *request, GError **error)
     if (domain_of(server, request->host)->vm_state != MSK_VM_STOPPED) {
         return refuse(error, MSK_ERROR_CONFLICT, "it runs");
     }
+    if (request->host->starts_hang) {
+        note_request(request);
+        domain_of(server, request->host)->vm_state = MSK_VM_OTHER;
+        return refuse(error, UNAVAILABLE, "no answer");
+    }
     if (server->order == SIM_ORDER_START && server->wish == SIM_WISH_OFF) {
         server->wish = SIM_WISH_ON;
         if (request->host->full) {
@@ -643,7 +648,7 @@ describe(MskCompute *driver, SimServer *server, const SimHost *host)
     self->domain_id =
         domain->vm_state != MSK_VM_STOPPED ? (unsigned) sim_domain_id(server, host) : 0;
     self->stop_reason = compare_with_failure((Driver *) driver, server, host);
-    self->is_held_by_migration = domain->vm_state == MSK_VM_OTHER;
+    self->is_held_by_migration = domain->vm_state == MSK_VM_OTHER && !host->starts_hang;
     self->is_redefined = self->stop_reason != domain->stop_reason;
     if (server->paused_by_storage && (server->copies & bit(host)) != 0) {
         self->vm_state = MSK_VM_ERROR;

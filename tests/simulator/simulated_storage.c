@@ -91,11 +91,24 @@ sim_storage_report(const SimHost *host)
     json_auto_t *storages =
         json_pack("[{s:s, s:s, s:s, s:I}]", "name", "rbd:vms", "health", health, "source", "fsid",
                   "seconds", (json_int_t) ((sim_now_us() - probes[at].since_us) / SECOND));
+
+    if (sim_has_runs()) {
+        (void) json_object_set_new(json_array_get(storages, 0), "identity",
+                                   json_string("rbd:fsid/vms")); /* needs only memory */
+    }
+    for (unsigned i = 0; i < cloud.n_servers && json_array_size(storages) == 1; i++) {
+        if (cloud.servers[i].is_in_second_pool) {
+            (void) json_array_append_new(storages, json_pack("{s:s, s:s, s:s}", "name",
+                                                             "rbd:second", "health", "ok", "source",
+                                                             "fsid")); /* the same */
+        }
+    }
     MskStorageReport *report = msk_storage_report_parse(storages, none, NULL);
 
     g_assert_nonnull(report);
     for (unsigned i = 0; i < cloud.n_servers; i++) {
-        MskStorageUser user = {.storages = 1, .runs = true};
+        MskStorageUser user = {.storages = cloud.servers[i].is_in_second_pool ? 2 : 1,
+                               .runs = true};
 
         if (sim_runs_on(&cloud.servers[i], host)) {
             (void) g_strlcpy(user.uuid, cloud.servers[i].uuid, sizeof user.uuid); /* short */

@@ -15,7 +15,8 @@ void sim_note_storage_report(const SimHost *host);
 void sim_storage_fail(SimServer *server, bool pauses);
 void sim_storage_restore(SimServer *server);
 
-/** sim_probe_finds: from now on the monitors report one pool, which each instance uses, and that of
+/** sim_probe_finds: from now on the monitors report the pool that instances use by default, and
+ * that of
  *  @host finds it so. @health: its name, or "silent" for a monitor that sends nothing. */
 void sim_probe_finds(const SimHost *host, const char *health);
 

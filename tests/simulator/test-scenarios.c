@@ -282,6 +282,8 @@ happen_to_host(SimHost *host, const char *what)
         sim_forget_ends(host);
     } else if (strcmp(what, "libvirtd-dies") == 0 || strcmp(what, "libvirtd-starts") == 0) {
         host->libvirtd_down = strcmp(what, "libvirtd-dies") == 0;
+    } else if (strcmp(what, "starts-hang") == 0) {
+        host->starts_hang = true;
     } else if (strcmp(what, "fills") == 0 || strcmp(what, "empties") == 0) {
         host->full = strcmp(what, "fills") == 0;
     } else if (strcmp(what, "reported") == 0) {
@@ -779,6 +781,7 @@ set_server(SimServer *server, const char *word)
                  {"gpu", &server->has_gpu},
                  {"sev", &server->has_sev},
                  {"share", &server->has_share},
+                 {"second-pool", &server->is_in_second_pool},
                  {"never-ran", &server->has_never_run},
                  {"ignores-stops", &server->ignores_stops},
                  {"ignores-starts", &server->ignores_starts}};

@@ -389,20 +389,42 @@ can_be_fenced(const MskHostRecord *status, GError **error)
                       "is on Ceph's blocklist, so it is cut off already; nothing was changed");
     }
     if (status->storage.is_shared_outage) {
-        return refuse(status, error,
-                      "is not at fault: its storage is full, or most hosts have lost it (%s). "
-                      "Nothing was changed",
-                      status->storage.problem);
+        return refuse(
+            status, error,
+            "is not at fault: its storage is full, or most hosts have lost it, or no other "
+            "host probes it (%s). Nothing was changed",
+            status->storage.problem);
     }
     return msk_host_loss_wish(status) != MSK_LOSS_FENCE ||
            refuse(status, error,
                   "is to be fenced already; 'masakari-status hosts' shows what it waits for");
 }
 
+/* Otherwise the request would be stored, and would never be carried out. */
+static bool
+is_loss_identified(const MskOperator *self, const MskHostRecord *status, GError **error)
+{
+    g_autoptr(MskStorageReport) report = NULL;
+
+    if (msk_store_storage_report(self->context->store, status->host->uuid, &report, error) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; report != NULL && i < report->storages->len; i++) {
+        const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
+
+        if (msk_storage_is_broken(storage->known) && msk_storage_is_identified(storage)) {
+            return true;
+        }
+    }
+    return refuse(status, error,
+                  "is not fenced: " MSK_STORAGE_UNIDENTIFIED ". Power the host off yourself");
+}
+
 bool
 msk_check_fence(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
-    if (!can_be_fenced(status, error)) {
+    if (!can_be_fenced(status, error) || !is_loss_identified(self, status, error)) {
         return false;
     }
     if (msk_records_settings(self->context, status).dry_run) {

@@ -148,8 +148,9 @@ check_storage(const MskGateFacts *facts)
         return answer(MSK_GATE_CLOSED, 0, "host '%s' is not fenced for its storage: %s",
                       host_of(facts), view->storage_objection);
     }
-    if (view->storage_outage != NULL && !view->status->wish.is_released &&
-        view->status->state != MSK_HOST_EVACUATING) {
+    /* If some instances are spared, the evacuation holds the others one by one. */
+    if (view->storage_outage != NULL && view->storage_spared == NULL &&
+        !view->status->wish.is_released && view->status->state != MSK_HOST_EVACUATING) {
         return answer(MSK_GATE_CLOSED, 0,
                       "storage %s is full, or most hosts of the failover segment have lost it, so "
                       "the instances could not be started there",

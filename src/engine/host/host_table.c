@@ -43,6 +43,7 @@ msk_host_view_clear(MskHostView *self)
     msk_host_record_free(self->status);
     g_free(self->pause);
     g_free(self->storage_outage);
+    g_strfreev(self->storage_spared);
     *self = (MskHostView){0};
 }
 
@@ -265,6 +266,20 @@ count_ahead(const MskHostTable *self, const char *host_uuid, int64_t window_us, 
     }
 }
 
+/* Its probes have named the storage, and the census says which instances need that. */
+static bool
+has_shared_outage(const MskHostTable *self, const char *host_uuid)
+{
+    for (unsigned i = 0; i < self->overview.troubled->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
+
+        if (g_str_equal(status->host->uuid, host_uuid)) {
+            return msk_storage_is_shared_outage(self->census, status);
+        }
+    }
+    return false;
+}
+
 static unsigned
 count_without_storage(const MskHostTable *self, const char *segment_uuid)
 {
@@ -276,7 +291,8 @@ count_without_storage(const MskHostTable *self, const char *segment_uuid)
     while (g_hash_table_iter_next(&iter, NULL, &value)) {
         const MskDownCount *host = value;
         bool counts = host->counts[MSK_DOWN_STORAGE_FAILED] > 0 && !host->on_maintenance &&
-                      g_strcmp0(host->segment_uuid, segment_uuid) == 0;
+                      g_strcmp0(host->segment_uuid, segment_uuid) == 0 &&
+                      !has_shared_outage(self, host->host_uuid);
 
         for (unsigned i = 0; counts && i < self->failures->len; i++) {
             const Failure *failure = &g_array_index(self->failures, Failure, i);
@@ -338,6 +354,9 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
     view.n_others = count_in_service(self, segment, view.now);
     view.n_without_storage = count_without_storage(self, segment);
     view.storage_outage = g_strdup(msk_storage_find_outage(self->census, host));
+    if (view.storage_outage != NULL) {
+        view.storage_spared = msk_storage_list_spared(self->census, host);
+    }
     if (view.status != NULL) {
         view.storage_objection = msk_storage_objection(
             &(MskStorageFacts){view.status, self->census, settings, pause != NULL, view.now});

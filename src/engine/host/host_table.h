@@ -31,9 +31,10 @@ typedef struct {
     bool is_in_storm; /* too many hosts failed around its own failure, however long ago */
     MskFailureCount segment;
     MskFailureCount all;
-    unsigned n_others;             /* other hosts of the segment that are in service; see n_hosts */
-    unsigned n_without_storage;    /* other living hosts of the segment whose storage has failed */
-    char *storage_outage;          /* (nullable) see msk_storage_find_outage() */
+    unsigned n_others;          /* other hosts of the segment that are in service; see n_hosts */
+    unsigned n_without_storage; /* other living hosts of the segment with unexplained I/O errors */
+    char *storage_outage;       /* (nullable) see msk_storage_find_outage() */
+    GStrv storage_spared;       /* (nullable) the instances that this outage does not hold */
     const char *storage_objection; /* (static) (nullable) see msk_storage_objection() */
     unsigned n_ahead;           /* hosts whose evacuation began within the window, or comes first */
     MskRecordTime rate_free_at; /* when the oldest of these evacuations leaves the window; or 0 */

@@ -13,7 +13,7 @@ typedef struct {
 
 typedef struct {
     const char *segment_uuid;
-    const char *name;
+    const char *name; /* one of those that its hosts have for it */
     unsigned n_hosts; /* that report it */
     unsigned n_lost;
     unsigned n_lost_earlier; /* by hosts that have not reported for a while */
@@ -24,7 +24,8 @@ typedef struct {
 
 struct MskStorageCensus {
     GHashTable *reports; /* (nullable) of the overview */
-    GHashTable *tallies; /* "segment name" to Tally */
+    GHashTable *tallies; /* the segment and the identity, or the name, to Tally */
+    GHashTable *aliases; /* the segment, a name and a source or none to the identity, or to "" */
     GPtrArray *outages;  /* Tally: those of the storages that are at fault */
 };
 
@@ -37,10 +38,45 @@ free_tally(void *data)
     g_free(data);
 }
 
+static char *
+alias_of(const MskStorageReport *report, const char *name, const char *source)
+{
+    return g_strconcat(report->segment_uuid, "\n", name, "\n", source, NULL);
+}
+
+/* @alias: (transfer full) It stands for nothing if the hosts disagree. */
+static void
+add_alias(const MskStorageCensus *self, char *alias, const char *identity)
+{
+    const char *other = g_hash_table_lookup(self->aliases, alias);
+
+    (void) g_hash_table_replace(
+        self->aliases, alias, /* it may be there */
+        g_strdup(other == NULL || g_str_equal(other, identity) ? identity : ""));
+}
+
+static void
+add_aliases(const MskStorageCensus *self, const MskStorageReport *report)
+{
+    for (unsigned i = 0; i < report->storages->len; i++) {
+        const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
+
+        if (storage->identity != NULL) {
+            add_alias(self, alias_of(report, storage->name, storage->source), storage->identity);
+            add_alias(self, alias_of(report, storage->name, NULL), storage->identity);
+        }
+    }
+}
+
 static Tally *
 tally_of(const MskStorageCensus *self, const MskStorageReport *report, const MskStorage *storage)
 {
-    g_autofree char *key = g_strconcat(report->segment_uuid, " ", storage->name, NULL);
+    g_autofree char *alias = alias_of(report, storage->name, storage->source);
+    const char *identity =
+        storage->identity != NULL ? storage->identity : g_hash_table_lookup(self->aliases, alias);
+    g_autofree char *key = identity != NULL && *identity != '\0'
+                               ? g_strconcat(report->segment_uuid, " is ", identity, NULL)
+                               : g_strconcat(report->segment_uuid, " named ", storage->name, NULL);
     Tally *tally = g_hash_table_lookup(self->tallies, key);
 
     if (tally == NULL) {
@@ -51,6 +87,31 @@ tally_of(const MskStorageCensus *self, const MskStorageReport *report, const Msk
         (void) g_hash_table_insert(self->tallies, g_steal_pointer(&key), tally); /* it is new */
     }
     return tally;
+}
+
+static int
+weight_of(const MskStorage *storage)
+{
+    return msk_storage_is_broken(storage->known) ? 2 * (int) storage->known + storage->is_used
+                                                 : storage->health == MSK_STORAGE_OK;
+}
+
+/* A host can reach one storage in several ways, such as a pool as two Ceph users. It has one vote,
+ * which is that of its worst result. */
+static bool
+has_vote(const MskStorageCensus *self, const MskStorageReport *report, unsigned index)
+{
+    const MskStorage *storage = &g_array_index(report->storages, MskStorage, index);
+
+    for (unsigned i = 0; i < report->storages->len; i++) {
+        const MskStorage *other = &g_array_index(report->storages, MskStorage, i);
+
+        if (i != index && weight_of(other) + (i < index ? 1 : 0) > weight_of(storage) &&
+            tally_of(self, report, other) == tally_of(self, report, storage)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* The last word of a host that has just died still counts against the storage. One that is out of
@@ -74,6 +135,9 @@ count_report(const MskStorageCensus *self, const MskStorageReport *report,
         Tally *tally = tally_of(self, report, storage);
         bool is_in_use = has_guests && (record->state != MSK_HOST_RETURNING || storage->is_used);
 
+        if (!has_vote(self, report, i)) {
+            continue;
+        }
         tally->n_hosts++;
         if (msk_storage_is_broken(storage->known) && is_in_use) {
             tally->n_lost += is_fresh ? 1 : 0;
@@ -110,6 +174,7 @@ msk_storage_census_new(const MskHostOverview *overview)
 
     self->reports = overview->storage_reports;
     self->tallies = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_tally);
+    self->aliases = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
     self->outages = g_ptr_array_new();
     if (self->reports == NULL) {
         return self;
@@ -120,6 +185,10 @@ msk_storage_census_new(const MskHostOverview *overview)
         MskHostRecord *record = g_ptr_array_index(overview->troubled, i);
 
         (void) g_hash_table_insert(records, record->host->uuid, record); /* each host once */
+    }
+    g_hash_table_iter_init(&iter, self->reports);
+    while (g_hash_table_iter_next(&iter, NULL, &value)) {
+        add_aliases(self, value);
     }
     g_hash_table_iter_init(&iter, self->reports);
     while (g_hash_table_iter_next(&iter, NULL, &value)) {
@@ -142,6 +211,7 @@ msk_storage_census_free(MskStorageCensus *self)
     if (self != NULL) {
         g_ptr_array_unref(self->outages);
         g_hash_table_unref(self->tallies);
+        g_hash_table_unref(self->aliases);
         g_free(self);
     }
 }
@@ -153,21 +223,68 @@ report_of(const MskStorageCensus *self, const MskHost *host)
     return self->reports != NULL ? g_hash_table_lookup(self->reports, host->uuid) : NULL;
 }
 
+/* Returns: whether it is at fault, or may be, as nothing but its name is known of it. */
+static bool
+is_out(const MskStorageCensus *self, const MskStorageReport *report, const MskStorage *storage)
+{
+    for (unsigned i = 0; !msk_storage_is_identified(storage) && i < self->outages->len; i++) {
+        const Tally *tally = g_ptr_array_index(self->outages, i);
+
+        if (g_strcmp0(tally->segment_uuid, report->segment_uuid) == 0 &&
+            g_str_equal(tally->name, storage->name)) {
+            return true;
+        }
+    }
+    return is_at_fault(tally_of(self, report, storage));
+}
+
 const char *
 msk_storage_find_outage(const MskStorageCensus *self, const MskHost *host)
 {
     const MskStorageReport *report = report_of(self, host);
 
-    for (unsigned i = 0; i < self->outages->len; i++) {
-        const Tally *tally = g_ptr_array_index(self->outages, i);
-        const MskStorage *own = msk_storage_report_find(report, tally->name);
+    for (unsigned i = 0; report != NULL && i < report->storages->len; i++) {
+        const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
 
-        if (g_strcmp0(tally->segment_uuid, host->failover_segment_id) == 0 &&
-            (report == NULL || (own != NULL && own->is_used))) {
+        if (storage->is_used && is_out(self, report, storage)) {
+            return storage->name;
+        }
+    }
+    for (unsigned i = 0; report == NULL && i < self->outages->len; i++) {
+        const Tally *tally = g_ptr_array_index(self->outages, i);
+
+        if (g_strcmp0(tally->segment_uuid, host->failover_segment_id) == 0) {
             return tally->name;
         }
     }
     return NULL;
+}
+
+GStrv
+msk_storage_list_spared(const MskStorageCensus *self, const MskHost *host)
+{
+    const MskStorageReport *report = report_of(self, host);
+    g_autoptr(GStrvBuilder) spared = g_strv_builder_new();
+    uint32_t doubted = 0;
+    bool has_any = false;
+
+    for (unsigned i = 0; report != NULL && i < report->storages->len; i++) {
+        const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
+
+        if (!msk_storage_is_identified(storage) || is_out(self, report, storage)) {
+            doubted |= UINT32_C(1) << i;
+        }
+    }
+    for (unsigned i = 0; report != NULL && i < report->users->len; i++) {
+        const MskStorageUser *user = &g_array_index(report->users, MskStorageUser, i);
+        bool has_unknown_disk = user->has_other_disk && !user->has_local_disk;
+
+        if ((user->storages & doubted) == 0 && !has_unknown_disk) {
+            g_strv_builder_add(spared, user->uuid);
+            has_any = true;
+        }
+    }
+    return has_any ? g_strv_builder_end(spared) : NULL;
 }
 
 bool
@@ -210,12 +327,12 @@ is_reached_by_others(const MskStorageFacts *facts, const MskStorageReport *repor
         msk_time_add(report->reported_at, MSK_STORAGE_KNOWN_US - storage->lasted_us);
     unsigned n = 0;
 
-    for (unsigned i = 0; storage->source != NULL && i < tally->witnesses->len; i++) {
+    for (unsigned i = 0; i < tally->witnesses->len; i++) {
         const Witness *one = &g_array_index(tally->witnesses, Witness, i);
 
         n += msk_is_later(one->report->reported_at, known_at) &&
                      one->storage->lasted_us >= wait_us &&
-                     g_strcmp0(one->storage->source, storage->source) == 0
+                     msk_storage_is_same(one->storage, storage)
                  ? 1
                  : 0;
     }
@@ -246,6 +363,8 @@ object_by_evidence(const MskStorageFacts *facts)
             objection = is_requested ? "the outage has to last for 30 s first"
                                      : "the outage has not lasted for [host_failure] "
                                        "storage_loss_timeout yet";
+        } else if (!msk_storage_is_identified(storage)) {
+            objection = MSK_STORAGE_UNIDENTIFIED;
         } else if (is_reached_by_others(facts, report, storage, wait_us)) {
             return NULL;
         } else {

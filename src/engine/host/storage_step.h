@@ -10,6 +10,9 @@
  *       it is no target, and its compute service is disabled
  *       if that lasts, and the operator wants it: it counts as failed, and passes the gates
  *
+ * A storage is known by its identity. One without, as from a monitor of 0.4.0, is taken for that of
+ * the same name and source on other hosts, or else is known by its name.
+ *
  * Only a monitor's fresh word that a storage is hung or has failed, and the later word of other
  * hosts that it works, can get a host fenced. Silence and `unknown` never do.
  */
@@ -17,6 +20,9 @@
 #include "engine/settings/engine_settings.h"
 #include "store/records/host_states.h"
 #include "store/records/storage_report.h"
+
+#define MSK_STORAGE_UNIDENTIFIED                                                                   \
+    "its monitor cannot tell which storage that is, so no other host can confirm that it works"
 
 /* For each storage of each segment: which hosts reach it, and which have lost it. */
 typedef struct MskStorageCensus MskStorageCensus;
@@ -30,6 +36,10 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskStorageCensus, msk_storage_census_free)
 /** msk_storage_find_outage: Returns: (nullable) (owned by the overview) the name of a storage that
  *  is at fault, and that the instances of @host use, or may use. */
 const char *msk_storage_find_outage(const MskStorageCensus *self, const MskHost *host);
+
+/** msk_storage_list_spared: the instances of a failed host that are known to need no storage that
+ *  is at fault. Returns: (transfer full) (nullable) their uuids; NULL if there are none. */
+GStrv msk_storage_list_spared(const MskStorageCensus *self, const MskHost *host);
 
 /** msk_storage_is_shared_outage: whether each storage that the host has lost is at fault itself. */
 bool msk_storage_is_shared_outage(const MskStorageCensus *self, const MskHostRecord *record);

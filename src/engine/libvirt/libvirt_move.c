@@ -459,6 +459,9 @@ place(Move *self, Try *try)
         self->failure = msk_move_hold_back(self->move);
         return MSK_DONE;
     }
+    if (msk_evacuation_holds_for_storage(self->evacuation, self->row->instance_uuid)) {
+        return fail(self, MSK_AWAITS_STORAGE);
+    }
     MskTarget *target = choose(self, try);
 
     /* A start that an earlier try has requested may still take effect there. */
@@ -484,14 +487,45 @@ place(Move *self, Try *try)
     return fail(self, why);
 }
 
-/* Whether our own start waits for a storage that its host alone has lost. */
+/* Returns: for how long the start that this evacuation has requested is overdue; negative while it
+ * may still take its time. A large instance can need long to allocate its memory. */
+static int64_t
+overdue_us(const Try *try)
+{
+    return msk_age_us(try->placement->targeted_at, try->hosts.now) - MSK_START_US -
+           (int64_t) (try->placement->memory_mib / 1024) * MSK_START_PER_GIB_US;
+}
+
+static bool
+is_starting(const Try *try)
+{
+    return try->search.runs != NULL &&
+           g_strcmp0(try->search.runs->host->uuid, try->placement->target_uuid) == 0;
+}
+
+/* Whether our own start waits for a storage. Where no probe says so, only the time can tell. */
 static bool
 is_hanging_start(const Try *try)
 {
-    const MskKvmHost *host = try->search.runs != NULL ? try->search.runs->host : NULL;
+    return is_starting(try) && (try->search.runs->host->is_no_target || overdue_us(try) > 0);
+}
 
-    return host != NULL && host->is_no_target &&
-           g_strcmp0(host->uuid, try->placement->target_uuid) == 0;
+/* The next attempt would not know which hosts this one has given up, and would try them again. */
+static void
+give_up_target(Move *self, Try *try)
+{
+    const GPtrArray *hosts = self->evacuation->targets;
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(hosts, i);
+
+        if (g_strcmp0(host->uuid, try->placement->target_uuid) == 0) {
+            refuse(self, host);
+        }
+    }
+    self->deadline_us =
+        msk_now_us() + self->recovery->context->settings->wait_period_after_evacuation_us;
+    (void) store_target(self, try, NULL); /* or the start hangs and is ended once more */
 }
 
 /* Whether the only process of the instance is such a start, or waits for a migration from the dead
@@ -539,7 +573,7 @@ end_stranded_arrival(Move *self, Try *try)
                                try->search.runs->host->uuid, act.instance_uuid,
                                MSK_TOMBSTONE_ABANDONED) == MSK_STORE_DONE &&
             msk_act(self->recovery, &act, &call, NULL) == MSK_ACT_SENT && is_hanging_start(try)) {
-            (void) store_target(self, try, NULL); /* or the start hangs and is ended once more */
+            give_up_target(self, try);
         }
     }
 }
@@ -585,6 +619,8 @@ try_once(Move *self)
     if (safe != MSK_DONE) {
         return safe;
     }
+    bool awaits_start = is_starting(&try) && overdue_us(&try) < 2 * MSK_STRANDED_MIGRATION_US;
+
     end_stranded_arrival(self, &try);
     g_autofree char *blocker =
         runs != NULL ? g_strdup_printf("Host '%s' is still starting or stopping the instance",
@@ -598,7 +634,7 @@ try_once(Move *self)
     if (blocker != NULL) {
         set_text(&self->row->message, blocker);
     }
-    if (msk_now_us() > self->deadline_us) {
+    if (msk_now_us() > self->deadline_us && !awaits_start) {
         return fail(self, self->row->message != NULL ? self->row->message
                                                      : "The instance did not start in time");
     }

@@ -166,11 +166,22 @@ static void
 defer_for_storage(const MskEvacuation *self, const MskHostView *view, MskRuling *ruling)
 {
     if (ruling->kind == MSK_ALLOWED && !self->is_alive && self->moves->len > 0 &&
-        view->storage_outage != NULL && !view->status->wish.is_released) {
+        view->storage_outage != NULL && view->storage_spared == NULL &&
+        !view->status->wish.is_released) {
         *ruling = (MskRuling){MSK_DEFERRED,
                               "a storage of its instances is full, or most hosts have lost it",
                               "storage"};
     }
+}
+
+bool
+msk_evacuation_holds_for_storage(MskEvacuation *self, const char *uuid)
+{
+    g_auto(MskHostView) view = {0};
+
+    return read_view(self, &view) && view.storage_spared != NULL && view.status != NULL &&
+           !view.status->wish.is_released &&
+           !g_strv_contains((const char *const *) view.storage_spared, uuid);
 }
 
 static bool
@@ -399,8 +410,10 @@ msk_move_hold_back(MskMove *move)
     g_autofree char *message = g_strconcat("The instance was left untouched: ", reason, NULL);
 
     (void) msk_move_end(move->row, MSK_MOVE_FAILED, message); /* the reason decides */
-    return msk_reason_type(move->verdict.reason)->cause == MSK_CAUSE_CAPACITY ? MSK_RETRY_LATER
-                                                                              : MSK_NEVER;
+    return msk_reason_type(move->verdict.reason)->cause == MSK_CAUSE_CAPACITY ||
+                   move->verdict.reason == MSK_REASON_STORAGE_OUTAGE
+               ? MSK_RETRY_LATER
+               : MSK_NEVER;
 }
 
 MskOutcome

@@ -132,6 +132,12 @@ bool msk_evacuation_is_given_up(const MskEvacuation *self, const char *uuid, con
  *  Returns: (static) (nullable) why it takes no instances now. */
 const char *msk_evacuation_find_closed(const MskEvacuation *self, const char *target);
 
+#define MSK_AWAITS_STORAGE "Its storage is full, or most hosts have lost it"
+
+/** msk_evacuation_holds_for_storage: whether the instance has to wait for a storage that is at
+ *  fault, while others of its host need not. If all have to, the whole evacuation waits. */
+bool msk_evacuation_holds_for_storage(MskEvacuation *self, const char *uuid);
+
 /** msk_evacuation_save: Returns: false when the recovery was stopped. */
 bool msk_evacuation_save(MskEvacuation *self, MskMoveRow *row);
 
@@ -139,7 +145,7 @@ bool msk_evacuation_save(MskEvacuation *self, MskMoveRow *row);
 MskOutcome msk_move_end(MskMoveRow *row, MskMoveStatus status, const char *message);
 
 /** msk_move_hold_back: fails a move that is held, with the planner's reason.
- *  Returns: RETRY_LATER if another host would help, otherwise NEVER. */
+ *  Returns: RETRY_LATER if another host or a repaired storage would help, otherwise NEVER. */
 MskOutcome msk_move_hold_back(MskMove *move);
 
 /** msk_evacuation_share_places: follows the number of hosts that are being evacuated. */

@@ -654,6 +654,12 @@ run_move(MskEvacuation *self, MskMove *move)
             return;
         }
     }
+    if (row->status == MSK_MOVE_PENDING && !move->is_held && move->instance != NULL &&
+        move->outcome != MSK_HOST_ALIVE &&
+        msk_evacuation_holds_for_storage(self, row->instance_uuid)) {
+        move->verdict.reason = MSK_REASON_STORAGE_OUTAGE;
+        move->is_held = true;
+    }
     if (row->status == MSK_MOVE_PENDING && !move->is_held) {
         msk_recovery_event(self->recovery, MSK_EVENT_MOVE_STARTED,
                            MSK_DETAILS("instance", row->instance_uuid));

@@ -206,6 +206,10 @@ msk_nova_move_request(MskNovaMove *self, MskEvacuationStep step)
     if (outcome == MSK_STOPPED) {
         return MSK_STOPPED;
     }
+    if (is_for_old_host && self->facts.source == MSK_SOURCE_OFF &&
+        msk_evacuation_holds_for_storage(self->evacuation, self->row->instance_uuid)) {
+        return msk_nova_move_end(self, MSK_MOVE_FAILED, MSK_AWAITS_STORAGE);
+    }
     /* Nova would evacuate it as stopped. From a source that is back it is not evacuated again after
      * the reset, but started there. */
     bool would_stay_off = self->facts.open == MSK_OPEN_LOST &&

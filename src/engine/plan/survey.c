@@ -184,6 +184,7 @@ msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context, GError
     for (unsigned i = 0; i < hosts->len; i++) {
         const MskHost *row = g_ptr_array_index(hosts, i);
         const MskHostRecord *status = g_hash_table_lookup(troubled, row->uuid);
+        const MskDownCount *down = g_hash_table_lookup(overview.down, row->uuid);
         /* The record of a host at rest says no more than its row, and takes far longer to read. */
         MskHostState at_rest = row->on_maintenance ? MSK_HOST_MAINTENANCE : MSK_HOST_IN_SERVICE;
         MskTarget *host = status != NULL ? msk_survey_add_host(self, status->host,
@@ -191,6 +192,12 @@ msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context, GError
                                          : msk_survey_add_host(self, row, at_rest);
 
         host->is_draining = msk_work_find(overview.work, MSK_WORK_DRAIN, host->uuid) != NULL;
+        /* It may have lost a storage that no probe covers. If the probes blame the storage itself,
+         * the errors say nothing about the host. */
+        if (down != NULL && down->counts[MSK_DOWN_STORAGE_FAILED] > 0 &&
+            (status == NULL || !status->storage.is_shared_outage)) {
+            host->drawback = MSK_REASON_ONLY_IO_ERRORS;
+        }
         if (status == NULL) {
             continue;
         }

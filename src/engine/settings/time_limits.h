@@ -194,6 +194,9 @@
 /* Every host that loses a storage has reported that after this time. A guest on Ceph also needs up
  * to this long to go on when its storage is back. */
 #define MSK_STORAGE_KNOWN_US MSK_SECONDS(30)
+/* A start on a plain KVM host hangs if it takes longer than these two together. */
+#define MSK_START_US         MSK_SECONDS(90)
+#define MSK_START_PER_GIB_US MSK_SECONDS(1)
 /* Each check whether a host can be evacuated lists its instances, and reads the room of all others.
  */
 #define MSK_STORAGE_PLAN_US MSK_SECONDS(15)

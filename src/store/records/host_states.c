@@ -243,6 +243,27 @@ msk_host_overview_clear(MskHostOverview *self)
 }
 
 static bool
+add_storage_users(MskDb *db, const MskHostOverview *self, GError **error)
+{
+    for (unsigned i = 0; i < self->troubled->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->troubled, i);
+        MskStorageReport *report = NULL;
+
+        if (!msk_host_state_is_failed(status->state) || status->state == MSK_HOST_DOWN) {
+            continue;
+        }
+        if (!msk_store_read_storage_report(db, status->host->uuid, &report, error)) {
+            return false;
+        }
+        if (report != NULL) {
+            (void) g_hash_table_replace(self->storage_reports, report->host_uuid,
+                                        report); /* is there */
+        }
+    }
+    return true;
+}
+
+static bool
 read_storage_reports(MskDb *db, MskHostOverview *self, GError **error)
 {
     for (unsigned i = 0; i < self->troubled->len; i++) {
@@ -250,7 +271,7 @@ read_storage_reports(MskDb *db, MskHostOverview *self, GError **error)
 
         if (msk_host_lacks_storage(status) && status->state != MSK_HOST_DOWN) {
             self->storage_reports = msk_store_read_storage_reports(db, false, error);
-            return self->storage_reports != NULL;
+            return self->storage_reports != NULL && add_storage_users(db, self, error);
         }
     }
     return true;

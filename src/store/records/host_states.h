@@ -38,8 +38,8 @@ typedef struct {
      * NULL and 0 unless they were asked for. */
     GHashTable *segment_sizes;
     unsigned n_hosts;
-    /* (nullable) A host's uuid to its MskStorageReport, without the users. NULL unless a host has
-     * lost a storage. */
+    /* (nullable) A host's uuid to its MskStorageReport, with the users only for a failed host.
+     * NULL unless a host has lost a storage. */
     GHashTable *storage_reports;
 } MskHostOverview;
 

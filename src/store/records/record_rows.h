@@ -7,6 +7,7 @@
 #include "store/records/actor.h"
 #include "store/records/record_change.h"
 #include "store/records/record_clock.h"
+#include "store/records/storage_report.h"
 #include "store/tables/rows.h"
 
 /* An SQL condition: an engine works on that notification, or is about to take it over. */
@@ -47,6 +48,9 @@ GHashTable *msk_store_read_down_counts(MskDb *db, GError **error);
 
 /** msk_store_read_storage_reports: Returns: (nullable) as msk_store_storage_reports(). */
 GHashTable *msk_store_read_storage_reports(MskDb *db, bool with_users, GError **error);
+/** msk_store_read_storage_report: @ret: (inout) (transfer full) NULL if the host has sent none. */
+bool msk_store_read_storage_report(MskDb *db, const char *host_uuid, MskStorageReport **ret,
+                                   GError **error);
 
 /* These write only what differs from @before, which may be NULL for an instance. */
 bool msk_store_write_host_record(MskDb *db, const MskHostRecord *before, const MskHostRecord *self,

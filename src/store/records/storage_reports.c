@@ -44,8 +44,9 @@ read_report(MskDbStatement *row)
     return self;
 }
 
-static bool
-read_one(MskDb *db, const char *host_uuid, MskStorageReport **ret, GError **error)
+bool
+msk_store_read_storage_report(MskDb *db, const char *host_uuid, MskStorageReport **ret,
+                              GError **error)
 {
     g_autoptr(GPtrArray) found = msk_rows_read(db, SELECT("r.instances") " AND r.host_uuid = ?",
                                                MSK_DB_ARGS(MSK_DB_T(host_uuid)), read_report,
@@ -92,7 +93,7 @@ query_work(MskDb *db, void *data, GError **error)
     g_clear_pointer(&self->all, g_hash_table_unref);
     bool done =
         self->host_uuid != NULL
-            ? read_one(db, self->host_uuid, &self->one, error)
+            ? msk_store_read_storage_report(db, self->host_uuid, &self->one, error)
             : (self->all = msk_store_read_storage_reports(db, self->with_users, error)) != NULL;
 
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
@@ -302,7 +303,8 @@ msk_store_write_storage_report(MskDb *db, MskRecordClock *clock, const char *hos
 {
     g_autoptr(MskStorageReport) last = NULL;
     unsigned n_probed = report->storages->len;
-    bool done = read_one(db, host_uuid, &last, error) && keep_unprobed(db, last, report, error);
+    bool done = msk_store_read_storage_report(db, host_uuid, &last, error) &&
+                keep_unprobed(db, last, report, error);
 
     msk_storage_report_follow(report, last);
     report->reported_at = clock->now;
@@ -333,7 +335,7 @@ msk_store_detach_storage_report(MskDb *db, const char *host_uuid, int64_t stamp_
     if (found <= 0) {
         return found == 0;
     }
-    return read_one(db, host_uuid, &last, error) &&
+    return msk_store_read_storage_report(db, host_uuid, &last, error) &&
            (last == NULL || write_report(db, host_uuid, last, 0, (unsigned) n_unprobed, error));
 }
 
@@ -459,7 +461,7 @@ compare_work(MskDb *db, void *data, GError **error)
     if (result != MSK_STORE_DONE || self->stamp_id == 0 || !self->is_settled) {
         return result;
     }
-    if (!read_one(db, self->host_uuid, &last, error)) {
+    if (!msk_store_read_storage_report(db, self->host_uuid, &last, error)) {
         return MSK_STORE_FAILED;
     }
     self->is_repetition = last != NULL && repeats(self->report, last, clock.now);
@@ -523,7 +525,8 @@ forget_work(MskDb *db, void *data, GError **error)
     g_autoptr(MskStorageReport) last = NULL;
     MskRecordClock clock;
 
-    if (!read_one(db, self->host, &last, error) || !msk_record_clock_read(db, &clock, error)) {
+    if (!msk_store_read_storage_report(db, self->host, &last, error) ||
+        !msk_record_clock_read(db, &clock, error)) {
         return MSK_STORE_FAILED;
     }
     for (unsigned i = 0; last != NULL && i < last->storages->len; i++) {
@@ -563,7 +566,7 @@ accept_work(MskDb *db, void *data, GError **error)
     const Acceptance *self = data;
     g_autoptr(MskStorageReport) last = NULL;
 
-    if (!read_one(db, self->host_uuid, &last, error)) {
+    if (!msk_store_read_storage_report(db, self->host_uuid, &last, error)) {
         return MSK_STORE_FAILED;
     }
     if (last == NULL) {
