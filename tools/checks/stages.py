@@ -220,6 +220,11 @@ def storage(stage: Stage) -> None:
     stage.pytest(build_plain(stage), [OUTAGES], workers=0)
 
 
+def nfs(stage: Stage) -> None:
+    """the storage probes against the NFS server, the NFS client and a SCSI disk of Linux"""
+    stage.pytest(build_plain(stage), ["tests/nfs"], workers=0)
+
+
 def neutron(stage: Stage) -> None:
     """the chain with Neutron and Open vSwitch"""
     stage.pytest(build_plain(stage), ["tests/neutron"], workers=0)
@@ -308,6 +313,7 @@ STAGES = {
     "chain-bmc": Plan(chain_bmc, CHAIN),
     "ceph": Plan(ceph, CHAIN),
     "storage": Plan(storage, CHAIN),
+    "nfs": Plan(nfs, GUESTS),
     "neutron": Plan(neutron, CHAIN),
     "bare": Plan(bare, f"{TEST} bare"),
     "bare-full": Plan(bare_full, f"{TEST} bare"),
@@ -328,6 +334,6 @@ GROUPS = {
               "packages", "console", "contract"],
     "full": ["style", "unit-full", "fuzz", "analysis-full", "contract", "model",
              "role-full", "functional-full", "cloud-full", "chain-full", "chain-installed",
-             "chain-bmc", "storage", "ceph", "neutron", "cluster-full", "asan-full",
+             "chain-bmc", "storage", "ceph", "nfs", "neutron", "cluster-full", "asan-full",
              "packages-full", "bare-full", "image-full", "console-full", "tsan-full"],
 }

@@ -13,48 +13,19 @@ only the start script of the QEMU machine installs it.
 A machine runs inside the namespaces of an ordinary host of the cluster, on that host's network. Its
 root is that host's file system, read-only below an overlay in memory, so it has the same programs.
 """
-import fcntl
-import json
-import lzma
 import pathlib
-import re
 import shutil
-import subprocess
-import tempfile
 import typing
 
 from kit.host import LIBVIRTD_CONF, QEMU_CONF, Host, KitError, tail, wait_until, whole_lines
 from kit.kvm import guest
-from kit.kvm.agent_guest import CACHE, guest_image
+from kit.machines.qemu_machine import BOOT_S, SERVE, Machine, image, qemu_command
 from kit.pacemaker.cluster import DEVICE, Cluster, nvpairs, remote_daemon
 
-# The cloud kernel of the other guests lacks 9p.
-KERNEL_PACKAGE = "linux-image-amd64"
-MODULES = ("virtio_pci", "virtio_net", "virtio_blk", "9pnet_virtio", "9p", "overlay", "i6300esb")
+MODULES = ("virtio_net", "virtio_blk", "i6300esb")
 WATCHDOG_S = 15  # long enough for a machine that is short of CPU time
-BOOT_S = 600
 WATCHED_S = 65  # a host monitor trusts the watchdog of a host that it has seen online for a minute
 
-INIT = """\
-#!/bin/busybox sh
-/bin/busybox --install -s /bin
-for module in {modules}; do insmod /$module.ko; done
-mkdir /lower /memory /new
-mount -t 9p -o trans=virtio,ro,cache=loose,msize=512000 root /lower
-mount -t tmpfs memory /memory
-mkdir /memory/upper /memory/work
-mount -t overlay -o lowerdir=/lower,upperdir=/memory/upper,workdir=/memory/work root /new
-mount -t devtmpfs dev /new/dev
-mount -t proc proc /new/proc
-mount -t sysfs sys /new/sys
-mkdir /new/dev/shm /new/dev/pts
-mount -t devpts pts /new/dev/pts
-mount -t tmpfs shm /new/dev/shm
-mount -t tmpfs run /new/run
-mkdir -p /new$shared
-mount -t 9p -o trans=virtio,msize=512000 shared /new$shared
-exec switch_root /new /bin/sh $shared/$host/start
-"""
 SBD_SETTINGS = """\
 SBD_DEVICE={disk}
 SBD_PACEMAKER=yes
@@ -76,13 +47,6 @@ hostname {name}
 ip link set lo up
 ip address add {address}/24 dev eth0
 ip link set eth0 up
-"""
-# Runs the scripts that Machine.run() writes.
-SERVE = """\
-echo ready >>boots
-while sleep 1; do
-    [ ! -e command ] || { mv command /run/command; sh /run/command >out 2>&1; mv out answer; }
-done
 """
 # What systemd would do, in its order.
 START = """\
@@ -125,84 +89,6 @@ RUN_QEMU = """\
 """
 
 
-def _unpack(package: str, directory: pathlib.Path) -> None:
-    subprocess.run(["sh", "-ec", 'apt-get -q -o APT::Sandbox::User=root download "$0"\n'
-                    'dpkg-deb -x "$0"_*.deb .', package], cwd=directory, capture_output=True,
-                   check=True, timeout=600)
-
-
-def _take_module(name: str, unpacked: pathlib.Path, target: pathlib.Path, order: list[str]) -> None:
-    """Copies a module after those that it depends on. One that is built in has no file."""
-    file = next(unpacked.rglob(f"{name}.ko*"), None)
-    if file is not None and name not in order:
-        data = lzma.decompress(file.read_bytes()) if file.suffix == ".xz" else file.read_bytes()
-        for other in re.findall(rb"depends=([^\0]*)", data)[0].decode().split(","):
-            if other:
-                _take_module(other, unpacked, target, order)
-        (target / f"{name}.ko").write_bytes(data)
-        order.append(name)
-
-
-def _download(target: pathlib.Path) -> None:
-    depends = subprocess.run(["apt-cache", "depends", KERNEL_PACKAGE], capture_output=True,
-                             text=True, check=True).stdout
-    with tempfile.TemporaryDirectory(dir=CACHE) as scratch:
-        unpacked, made = pathlib.Path(scratch), pathlib.Path(scratch, "made")
-        made.mkdir()
-        _unpack(re.findall(r"Depends: (linux-image-\S+)", depends)[0], unpacked)
-        _unpack("sbd", unpacked)
-        shutil.copyfile(next(unpacked.glob("boot/vmlinuz-*")), made / "vmlinuz")
-        shutil.copyfile(unpacked / "usr/sbin/sbd", made / "sbd")
-        order: list[str] = []
-        for name in MODULES:
-            _take_module(name, unpacked, made, order)
-        (made / "order").write_text(" ".join(order), encoding="ascii")
-        made.rename(target)
-
-
-def image(initramfs: pathlib.Path) -> tuple[pathlib.Path, str]:
-    """Writes the initramfs; returns the directory of the kernel and sbd, and the accelerator."""
-    target = CACHE / "watchdog-host"
-    CACHE.mkdir(parents=True, exist_ok=True)
-    with open(CACHE / "watchdog-host.lock", "w", encoding="ascii") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not target.exists():
-            _download(target)
-        guest_image.write_initramfs(initramfs, target)  # the guest that tells whether KVM works
-        has_kvm = guest_image.kvm_boots(target / "vmlinuz", initramfs, target, 20)
-    guest_image.write_initramfs(initramfs, target, INIT.format(
-        modules=(target / "order").read_text(encoding="ascii")))
-    return target, "kvm" if has_kvm else "tcg"
-
-
-class Machine:
-    """One QEMU machine. `dir` is shared with it, and outlives its resets."""
-
-    def __init__(self, directory: pathlib.Path) -> None:
-        self.dir = directory
-        directory.mkdir()
-        (directory / "handshake").write_text('{"execute": "qmp_capabilities"}\n', encoding="ascii")
-
-    def boots(self, word: str = "boot") -> int:
-        """How often it has booted; with "ready", how often it has started all its programs."""
-        return whole_lines(self.dir / "boots").count(word)
-
-    def resets(self) -> list[float]:
-        """When it was reset, as time.time()."""
-        events = map(json.loads, whole_lines(self.dir / "events").splitlines())
-        return [event["timestamp"]["seconds"] + event["timestamp"]["microseconds"] / 1e6
-                for event in events if event.get("event") == "RESET"]
-
-    def run(self, script: str, timeout: float = BOOT_S) -> str:
-        """Runs a shell script in it; returns the output."""
-        answer = self.dir / "answer"
-        answer.unlink(missing_ok=True)
-        (self.dir / "command.new").write_text(script, encoding="utf-8")
-        (self.dir / "command.new").rename(self.dir / "command")
-        wait_until(answer.exists, timeout, f"the end of '{script}'", 0.1)
-        return answer.read_text(encoding="utf-8")
-
-
 class WatchdogCluster(Cluster):
     """See above. disk=True gives the machines a shared disk of sbd, libvirt=True a libvirtd that
     listens on TCP. The first host has to be an ordinary one."""
@@ -229,7 +115,8 @@ class WatchdogCluster(Cluster):
                   "ip tuntap add tap0 mode tap; ip link set br0 up\n"
                   "for port in eth0 tap0; do ip link set $port master br0 up; done"])
         machine = self.machines[name] = Machine(self.dir / name)
-        files, accelerator = image(machine.dir / "initramfs")
+        files, accelerator = image("watchdog-machine", machine.dir / "initramfs", MODULES,
+                                   {"sbd": ["usr/sbin/sbd"]})
         self._write_machine_files(name, files)
         qemu = host.spawn(["sh", "-c", RUN_QEMU, "sh", *self._qemu(name, files, accelerator)],
                           name="qemu", cwd=machine.dir)
@@ -266,17 +153,9 @@ class WatchdogCluster(Cluster):
         directory = self.machines[name].dir
         number = int(self.address(name).rpartition(".")[2])
         disk = ["-drive", f"file={self.dir}/sbd.img,format=raw,if=virtio,file.locking=off"]
-        return ["qemu-system-x86_64", "-machine", f"pc,accel={accelerator}", "-m", "1024",
-                "-nodefaults", "-qmp", "stdio", "-display", "none",
-                "-serial", f"file:{directory}/console",
+        return [*qemu_command(directory, files, accelerator, self._root), "-qmp", "stdio",
                 "-device", "i6300esb", "-action", "watchdog=reset", *(disk if self._disk else []),
-                "-nic", f"tap,ifname=tap0,script=no,model=virtio,mac=02:00:00:00:01:{number:02x}",
-                "-virtfs", f"local,path={self._root},mount_tag=root,security_model=none,"
-                "readonly=on,multidevs=remap",
-                "-virtfs", f"local,path={self.dir},mount_tag=shared,security_model=none",
-                "-kernel", str(files / "vmlinuz"), "-initrd", str(directory / "initramfs"),
-                "-append", f"{guest.LINUX_OPTIONS} mitigations=off tsc=reliable "
-                f"shared={self.dir} host={name}"]
+                "-nic", f"tap,ifname=tap0,script=no,model=virtio,mac=02:00:00:00:01:{number:02x}"]
 
     def _is_online(self, name: str, text: str | None = None) -> bool:
         return bool(super()._is_online(name, text or self.crm_mon(self.names[0])))

@@ -12,7 +12,8 @@ import shutil
 import typing
 
 from kit.machines.debian import IMAGES, Debian
-from kit.pacemaker.watchdog_host import SERVE, WatchdogCluster
+from kit.machines.qemu_machine import SERVE
+from kit.pacemaker.watchdog_host import WatchdogCluster
 
 PREPARE = """\
 echo {name} >/etc/hostname

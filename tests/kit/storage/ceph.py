@@ -31,7 +31,9 @@ CAPS = {
     "mon.": {"mon": "allow *"},
     "mgr.a": {"mon": "allow profile mgr", "osd": "allow *"},
     "osd.0": {"mon": "allow profile osd", "mgr": "allow profile osd", "osd": "allow *"},
-    "client.admin": {"mon": "allow *", "mgr": "allow *", "osd": "allow *"},
+    "mds.a": {"mon": "allow profile mds", "mgr": "allow profile mds", "osd": "allow *",
+              "mds": "allow"},
+    "client.admin": {"mon": "allow *", "mgr": "allow *", "osd": "allow *", "mds": "allow *"},
     f"client.{USER}": {"mon": "profile rbd",
                        "osd": ", ".join(f"profile rbd pool={pool}" for pool in POOLS)},
 }
@@ -70,7 +72,7 @@ class Ceph:
         self.key = self._keys[f"client.{USER}"]
         self._openstack = openstack
         self._host = host
-        self._address = address
+        self.address = address
         self._monitor = f"[v2:{address}:3300,v1:{address}:6789]"
         self._programs: list[Process] = []
 
@@ -103,6 +105,15 @@ class Ceph:
         """The image of a guest that runs witness.S."""
         return RbdWitness(self.dir / "reader", pool, image)
 
+    def start_file_system(self) -> Process:
+        """Creates a CephFS, and returns its metadata server."""
+        for pool in ("metadata", "data"):
+            self.run("ceph", "osd", "pool", "create", pool, "4")
+        self.run("ceph", "fs", "new", "files", "metadata", "data")
+        server = self._spawn("ceph-mds", "-d", "-i", "a", "--public-addr", self.address)
+        wait_until(lambda: "up:active" in self.run("ceph", "mds", "stat"), LIMIT_S, "CephFS", 1)
+        return server
+
     def set_clock_ahead(self, seconds: int) -> None:
         """That of the daemons, by which the entries of the blocklist expire."""
         with open(self.dir / "clock", "r+b") as clock:
@@ -111,12 +122,14 @@ class Ceph:
     def _env(self, **more: str) -> dict[str, str]:
         return environment(PATH=SYSTEM_PATH, CEPH_CONF=str(self.config), **more)
 
-    def _spawn(self, name: str, *arguments: object) -> None:
-        (self._host.dir / "log" / f"{name}.log").symlink_to(self.dir / "log" / f"{name}.log")
+    def _spawn(self, name: str, *arguments: object) -> Process:
+        log = f"{self.dir.name}-{name}"  # a host can have two clusters
+        (self._host.dir / "log" / f"{log}.log").symlink_to(self.dir / "log" / f"{name}.log")
         clock = {"LD_PRELOAD": str(CLOCK_SHIFT), "MSK_CLOCK_SHIFT": str(self.dir / "clock")}
         env = self._env(**clock) if name.startswith("ceph-") else self._env()
         self._programs.append(self._host.spawn(self._openstack.command([name, *arguments]),
-                                               name=name, env=env))
+                                               name=log, env=env))
+        return self._programs[-1]
 
     def _is_ready(self) -> bool:
         for program in self._programs:
@@ -141,8 +154,8 @@ class Ceph:
                     "mon_cluster_log_to_file": "false", "mon_data_avail_crit": 0,
                     "auth_allow_insecure_global_id_reclaim": "false"},
             "mgr": {"mgr_data": self.dir / "mgr", "mgr_module_path": self.dir / "modules",
-                    "public_addr": self._address},
+                    "public_addr": self.address},
             "osd": {"osd_data": self.dir / "osd", "osd_objectstore": "memstore",
-                    "memstore_device_bytes": "64G", "public_addr": self._address,
-                    "cluster_addr": self._address},
+                    "memstore_device_bytes": "64G", "public_addr": self.address,
+                    "cluster_addr": self.address},
         })

@@ -29,6 +29,14 @@ def add_agent(directory, switch):
     (directory / AGENT).chmod(0o755)
 
 
+def rbd_disk(ceph, image, monitor):
+    """The XML of a domain's disk."""
+    return ("<disk type='network' device='disk'><driver name='qemu' type='raw' cache='none'/>"
+            f"<auth username='{USER}'><secret type='ceph' uuid='{ceph.fsid}'/></auth>"
+            f"<source protocol='rbd' name='{image}'><host name='{monitor}' port='6789'/></source>"
+            "<target dev='hda' bus='ide'/></disk>")
+
+
 class CephHosts(KvmHosts):
     """See above. Each monitor probes the pool."""
 
@@ -72,12 +80,17 @@ class CephHosts(KvmHosts):
         host.run(["ip", "address", "add", f"{self.address(host.name)}/24", "dev", "eth0"])
         host.run(["ip", "link", "set", "eth0", "up"])
         libvirtd = host.libvirtd(openstack=self.openstack)
-        host.path("/run/secret.xml").write_text(
-            f"<secret><uuid>{self.ceph.fsid}</uuid>"
-            f"<usage type='ceph'><name>{USER}</name></usage></secret>", encoding="ascii")
-        host.virsh("secret-define", "/run/secret.xml")
-        host.virsh("secret-set-value", self.ceph.fsid, "--base64", self.ceph.key)
+        self.add_secret(host, self.ceph)
         return libvirtd
+
+    @staticmethod
+    def add_secret(host, ceph):
+        """Lets the QEMUs of a host use a cluster."""
+        host.path("/run/secret.xml").write_text(
+            f"<secret><uuid>{ceph.fsid}</uuid>"
+            f"<usage type='ceph'><name>{ceph.fsid}</name></usage></secret>", encoding="ascii")
+        host.virsh("secret-define", "/run/secret.xml")
+        host.virsh("secret-set-value", ceph.fsid, "--base64", ceph.key)
 
     def cut(self, name):
         """Takes Ceph away from a host."""
@@ -104,18 +117,14 @@ class CephHosts(KvmHosts):
             name: {"agent": "fence_kit", "plug": plug(self.hosts[name].init_pid), "password": "x"},
             f"{name} ceph": {**self.blocklist_device(), "plug": name}})
 
-    def rbd_guest(self, host, name):
+    def rbd_guest(self, host, name, ceph=None):
         """Starts a guest, and returns its disk once it writes and an engine knows it."""
-        uuid = guest.new_uuid()
-        self.ceph.run("rbd", "import", Witness(self.dir / "shared" / f"{name}.img").path,
-                      f"{INSTANCE_POOL}/{name}")
+        uuid, ceph = guest.new_uuid(), ceph or self.ceph
+        ceph.run("rbd", "import", Witness(self.dir / "shared" / f"{name}.img").path,
+                 f"{INSTANCE_POOL}/{name}")
         self.hosts[host].start_guest(guest.firmware(name, uuid=uuid, devices=[
-            f"<disk type='network' device='disk'><driver name='qemu' type='raw' cache='none'/>"
-            f"<auth username='{USER}'><secret type='ceph' uuid='{self.ceph.fsid}'/></auth>"
-            f"<source protocol='rbd' name='{INSTANCE_POOL}/{name}'>"
-            f"<host name='{NETWORK}.1' port='6789'/></source>"
-            "<target dev='hda' bus='ide'/></disk>"]))
-        disk = self.ceph.disk(INSTANCE_POOL, name)
+            rbd_disk(ceph, f"{INSTANCE_POOL}/{name}", ceph.address)]))
+        disk = ceph.disk(INSTANCE_POOL, name)
         disk.wait_writer(interval=0.2)
         wait_until(lambda: self._wish(host, uuid) == "running", 60, f"{name} to be known", 0.05)
         return disk
