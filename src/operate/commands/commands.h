@@ -66,9 +66,9 @@ bool msk_operate_recovery_retry(MskOperation *op, GError **error);
 bool msk_operate_recovery_cancel(MskOperation *op, GError **error);
 
 /* work_commands.c */
-/** msk_operation_move_back: orders it, unless nothing has to move. */
-bool msk_operation_move_back(MskOperation *op, const MskOperator *who, const MskHost *host,
-                             GError **error);
+/** msk_operation_refill: orders a move back, or only the start of what a drain has stopped. */
+bool msk_operation_refill(MskOperation *op, const MskOperator *who, const MskHost *host,
+                          bool moves_back, GError **error);
 bool msk_operate_host_drain(MskOperation *op, GError **error);
 bool msk_operate_host_return(MskOperation *op, GError **error);
 bool msk_operate_host_power_on(MskOperation *op, GError **error);

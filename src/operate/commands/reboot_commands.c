@@ -282,7 +282,7 @@ msk_operate_reboot_end(MskOperation *op, GError **error)
                       is_disabled ? "is protected again. It stays disabled in Nova, as it was "
                                     "before, so no instance moves back"
                                   : "is back in service");
-    return (is_disabled || msk_operation_move_back(op, &self.who, self.host, error)) &&
+    return msk_operation_refill(op, &self.who, self.host, !is_disabled, error) &&
            enter(&self, MSK_REBOOT_DONE, error);
 }
 

@@ -221,10 +221,16 @@ start_stopped(MskOperation *op, const MskOperator *who, const MskHost *host, GEr
 }
 
 bool
-msk_operation_move_back(MskOperation *op, const MskOperator *who, const MskHost *host,
-                        GError **error)
+msk_operation_refill(MskOperation *op, const MskOperator *who, const MskHost *host, bool moves_back,
+                     GError **error)
 {
-    return order_for_host(op, who, MSK_WORK_MOVE_BACK, host, error);
+    bool has_stopped = false;
+
+    if (moves_back) {
+        return order_for_host(op, who, MSK_WORK_MOVE_BACK, host, error);
+    }
+    return find_stopped(op, host, &has_stopped, error) &&
+           (!has_stopped || start_stopped(op, who, host, error));
 }
 
 /* A move back can be repeated, or added to a return that has been made without it. */
@@ -291,8 +297,7 @@ msk_operate_host_return(MskOperation *op, GError **error)
                       is_dry_run ? "would be taken back, if it is alive and has no recovery, and "
                                    "once its monitors check in and it reaches its storages"
                                  : "is back in service");
-    return moves_back ? order_for_host(op, &who, MSK_WORK_MOVE_BACK, host, error)
-                      : !has_stopped || start_stopped(op, &who, host, error);
+    return msk_operation_refill(op, &who, host, moves_back, error);
 }
 
 /* The engine's fence devices are often readable only for its own user. It has the last word. */
