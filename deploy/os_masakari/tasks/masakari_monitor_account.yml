@@ -35,3 +35,4 @@
         password: "{{ _masakari_monitor_password }}"
         domain: "{{ masakari_service_user_domain_id }}"
         role: [masakari_monitor]
+  when: _masakari_monitor_password | length > 0

@@ -24,8 +24,9 @@
   failed_when: false
   no_log: true
 
-- name: Report why Keystone did not give the password
-  ansible.builtin.fail:
+# The run goes on, and the monitors keep the account that they have.
+- name: Warn that Keystone did not give the password
+  ansible.builtin.debug:
     msg: >-
       The monitors' password cannot be kept in Keystone's credentials: {{ _masakari_kept.msg | default('') }}. Add
       masakari_monitor_service_password to user_secrets.yml, and run the playbook with -e service_update_password=true.
