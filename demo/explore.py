@@ -13,8 +13,8 @@ from screen import Screen
 
 HELP = f"""\
   crash HOST    cut the power of {', '.join(NAMES[:-1])} or {NAMES[-1]}
-  boot HOST     start a host that is off; then return it to service in the console
-  break         the fence device fails: confirm a crashed host off in the console
+  boot HOST     start a host; then return it to service in the console
+  break         the fence device fails; confirm a crash in the console
   repair        the fence device works again
   kill          kill the QEMU process of {VM}
   quit          end the demo, as Ctrl-C does"""
@@ -45,7 +45,7 @@ def obey(site: Hosts, words: list[str]) -> str:
             (site.boot if verb == "boot" else site.cluster.crash)(host)
             return f"  {host} is {'on' if verb == 'boot' else 'off'}"
         case ["break" | "repair" as verb]:
-            site.cluster.power.order = "refuse" if verb == "break" else "obey"
+            site.cluster.power.order = "fail" if verb == "break" else "obey"
             return f"  the fence device {'fails' if verb == 'break' else 'works'}"
         case ["kill"]:
             for host in site.where():

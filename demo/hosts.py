@@ -148,7 +148,8 @@ class Hosts(HostMonitoring):
         uuid = guest.new_uuid()
         self.cluster[name].start_guest(guest.linux(
             VM, kernel, initramfs, f"{CONSOLES}/{VM}.console", guest_image.DISK, uuid=uuid,
-            accel=accel, devices=[DISK.format(path=disk)]))
+            accel=accel, devices=[DISK.format(path=disk)],
+            metadata=guest.ha_metadata(HA_Enabled="True")))
         wait_until(lambda: self.words(name), LIMIT_S, f"{VM} to boot", 0.05)
         wait_until(lambda: guest_known(self.services, name, uuid), LIMIT_S,
                    f"masakari-engine to know that {VM} runs on {name}", 0.05)

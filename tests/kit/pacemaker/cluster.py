@@ -126,8 +126,9 @@ def nvpairs(prefix: str, values: dict[str, typing.Any]) -> str:
 
 
 class PowerSwitch:
-    """Turns hosts off when the fence agent says so. `order`: "obey", "refuse" (fails at once) or
-    "hang" (no answer until the order changes); `delay_s` is how long each order takes.
+    """Turns hosts off when the fence agent says so. `order`: "obey", "refuse" (fails at once),
+    "fail" (so does a query) or "hang" (no answer until the order changes); `delay_s` is how long
+    each order takes.
     A plug is a host's name, or outlets such as "h3.a,h3.b": a host has power while one of its
     outlets, `outlets[host]`, is not in `off_outlets`."""
 
@@ -183,6 +184,8 @@ class PowerSwitch:
         return int(self.order != "obey")
 
     def _act(self, action, name):
+        if self.order == "fail":
+            return 1
         if "." in name:
             return self._act_on_outlets(action, set(name.split(",")))
         if action not in ("off", "reboot"):
