@@ -103,8 +103,8 @@ export const COMMANDS = {
         route: "findings/{finding}/unacknowledge", effect: "The finding counts again.",
         sends: ["host"] },
     "monitor forget": {
-        label: "Forget monitors", rule: "monitors:forget", route: "monitors/{host}/forget",
-        effect: "No check-ins are expected from this host any more. A monitor that still runs is " +
+        label: "Forget", rule: "monitors:forget", route: "monitors/{host}/forget",
+        effect: "No check-ins are expected from this monitor any more. If it still runs, it is " +
             "back with its next check-in." },
 };
 

@@ -57,6 +57,11 @@ export function count(n, noun) {
     return `${number(n)} ${noun}${n === 1 ? "" : "s"}`;
 }
 
+/** @param {Summary} summary @returns {number} */
+export function countHosts({ states }) {
+    return Object.values(states).reduce((a, b) => a + b);
+}
+
 /** @param {string} name @returns {string} "in service" for "in_service" */
 export function words(name) {
     return name.replace(/_/g, " ");

@@ -5,7 +5,7 @@ import { session } from "./api.js";
 import { closeDialog, commandButton, drawDialog } from "./dialog.js";
 import { h, mount, redraw } from "./dom.js";
 import { summaryFeed } from "./feed.js";
-import { clock, moment, number } from "./format.js";
+import { clock, countHosts, moment, number } from "./format.js";
 import { openHistory } from "./pages/history.js";
 import { openHost } from "./pages/host.js";
 import { openOverview } from "./pages/overview.js";
@@ -53,7 +53,7 @@ function intervalMs() {
     const summary = summaryFeed.data;
 
     return summary !== null && summary.recoveries + summary.work.length === 0 &&
-        Object.values(summary.states).reduce((a, b) => a + b) > LARGE ? LARGE_POLL_MS : POLL_MS;
+        countHosts(summary) > LARGE ? LARGE_POLL_MS : POLL_MS;
 }
 
 function tick() {
@@ -105,9 +105,7 @@ function draw() {
 
     hadContact = summaryFeed.isCurrent();
     if (session.caller === null || current === null) {
-        // The next user must not see what this one has loaded.
         current = null;
-        summaryFeed.data = null;
         document.title = "masakari-c";
         return h("div", null, drawSignIn());
     }

@@ -26,10 +26,9 @@ function forShownFailure(action) {
 /**
  * @param {{advice: string | null, command?: string | null}} remedy
  * @param {(Action | null)[]} actions
- * @param {Child} [more] further buttons
  * @returns {Child}
  */
-export function drawRemedy(remedy, actions, more) {
+export function drawRemedy(remedy, actions) {
     // The remedy of a finding is one text, which may end with its command.
     const [, advice = remedy.advice, command = remedy.command] =
         /^(.*): (masakari-\w+ [^,;]*)$/.exec(remedy.command ? "" : remedy.advice ?? "") ?? [];
@@ -38,26 +37,38 @@ export function drawRemedy(remedy, actions, more) {
         labelled("To do", advice !== null && command ? `${advice}:` : advice),
         h("div.remedy", null, command && commandLine(command), h("div.buttons", null,
             actions.map((action) => action !== null &&
-                commandButton(forShownFailure(action), { isRemedy: true })), more)),
+                commandButton(forShownFailure(action), { isRemedy: true })))),
     ];
+}
+
+/**
+ * Whether a finding only repeats the advice for its host.
+ * @param {Finding} finding @param {string | null} command of that advice
+ */
+export function repeats({ remedy }, command) {
+    return command !== null && remedy !== null && remedy.endsWith(command);
 }
 
 /** @param {Finding} finding @returns {Child} */
 export function drawFinding(finding) {
     const { acknowledged, host, segment } = finding;
     const tone = acknowledged === null ? LEVEL_TONES[finding.level] : "ignored";
+    const ofHost = finding.actions.length > 0 ? undefined : summaryFeed.data?.needs.find(
+        (need) => need.host === host && repeats(finding, need.command));
 
     return h("article.card.marked", { class: tone },
         h("div.head", null,
-            h("h3", { title: finding.name }, findingTitle(finding.name), host !== null ? [": ", hostLink(host)]
-                : segment !== null && [": segment ", name(segment)]),
-            h("span.soft", null, finding.since !== null && ["since ", time(finding.since), " "],
-              pill(tone, acknowledged === null ? finding.level : "acknowledged"))),
-        labelled("Why", finding.text),
+            h("h3", { title: finding.name }, findingTitle(finding.name),
+              host !== null ? [": ", hostLink(host)]
+                            : segment !== null && [": segment ", name(segment)]),
+            h("span.buttons.compact", null,
+                finding.since !== null && h("small", null, "since ", time(finding.since)),
+                pill(tone, acknowledged === null ? finding.level : "acknowledged"),
+                commandButton({ finding: finding.name, host, command: acknowledged === null
+                    ? "finding acknowledge" : "finding unacknowledge" }))),
+        labelled("Cause", finding.text),
         acknowledged !== null && h("p.soft", null, "Acknowledged by ", name(acknowledged.user),
             acknowledged.until !== null && ` until ${moment(acknowledged.until)}`, ": ",
             name(acknowledged.reason)),
-        drawRemedy({ advice: finding.remedy }, finding.actions, commandButton({
-            command: acknowledged === null ? "finding acknowledge" : "finding unacknowledge",
-            finding: finding.name, host })));
+        drawRemedy({ advice: finding.remedy }, [...finding.actions, ...ofHost?.actions ?? []]));
 }

@@ -4,6 +4,7 @@
 
 import { ApiError, SLOW_MS, asApiError, get, post, session, setCredential } from "./api.js";
 import { h, redraw } from "./dom.js";
+import { summaryFeed } from "./feed.js";
 import { commandLine, form, input } from "./widgets.js";
 
 /** @typedef {import("./widgets.js").Field} Field */
@@ -39,6 +40,7 @@ let isBusy = false;
 
 /** Asks who the user is. Without a valid token, that leaves session.caller null. */
 async function identify() {
+    void summaryFeed.load(); // meanwhile, as the first screen waits for it
     /** @type {Caller} */
     const caller = await get("caller", SLOW_MS);
 

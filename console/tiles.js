@@ -5,9 +5,11 @@
 import { commandButton } from "./dialog.js";
 import { h } from "./dom.js";
 import { count, number, words } from "./format.js";
-import { address, drainingHosts, hostLook, input, name, nothing, pill, section } from "./widgets.js";
+import {
+    address, drainingHosts, hostLook, input, name, nothing, pill, section,
+} from "./widgets.js";
 
-const MAX_NAMED = 60; // of all hosts that are shown; above it there are dots
+export const MAX_NAMED = 60; // of all hosts that are shown; above it there are dots
 const MAX_NAMED_IN_SEGMENT = 6; // beside dots
 /** @type {Tone[]} */
 const GRAVEST_FIRST = ["failed", "running", "held", "step", "ignored", "done"];
@@ -55,7 +57,7 @@ function drawSegment(segment, hasDots) {
     const named = !hasDots ? segment.hosts
         : segment.hosts.slice(0, MAX_NAMED_IN_SEGMENT).filter((host) => rankOf(host) < FIRST_CALM);
 
-    return h("div.card.segment", { key: segment.name },
+    return h("div.card.segment", { key: segment.name, class: named.length > 0 && "wide" },
         h("div.head", null,
             h("h3", null, h("a.plain", { href: address("", { segment: segment.name }) },
                             name(segment.name))),

@@ -184,7 +184,7 @@ export function drawWork(work, maxInstances) {
 
     return h("article.card.work", null,
         h("div.head", null, h("h3", null, WORK_TITLES[work.kind], hostLink(work.host)),
-          h("span.buttons", null, pill(...WORK_STATES[work.state]),
+          h("span.buttons.compact", null, pill(...WORK_STATES[work.state]),
             work.state === "open" && work.cancelled_by === null &&
                 commandButton({ command: "work cancel", work: work.id, host: work.host }))),
         h("p.soft", null, "Requested ", time(work.since), " by ", name(work.user),

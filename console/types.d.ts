@@ -80,7 +80,7 @@ interface Summary {
     needs: Need[];
     needs_total: number;
     protection: { state: "protected" | "not_verified" | "partial" | "unprotected" | "unknown";
-                  text: string; instances: number | null; protected: number | null };
+                  text: string; protected: number };
     findings: Record<Level | "acknowledged", number>;
     states: Record<HostState, number>;
     segments: Segment[];
@@ -212,8 +212,7 @@ interface Work {
 }
 
 interface Events extends Page {
-    events: { time: Time; kind: string; host: string | null; text: string;
-              caller: { user: string | null; door: string | null } | null }[];
+    events: { time: Time; kind: string; host: string | null; text: string }[];
 }
 
 /** The answer to a command. */

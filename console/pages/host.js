@@ -7,7 +7,7 @@ import { h } from "../dom.js";
 import { Feed, WorkFeed } from "../feed.js";
 import { drawInstances, forecastFeed, instanceName, isExcluded, loadButton } from "../forecast.js";
 import { count, moment, number, words } from "../format.js";
-import { drawFinding, drawRemedy } from "../remedies.js";
+import { drawFinding, drawRemedy, repeats } from "../remedies.js";
 import { drawFailure, drawWork, recentWork } from "../timeline.js";
 import {
     address, drainingHosts, fed, hostLook, name, nothing, pill, section, table, time,
@@ -84,6 +84,13 @@ function drawWait(host) {
 }
 
 /** @param {Host} host @returns {Child} */
+function drawFindings({ findings, command }) {
+    const others = findings.filter((finding) => !repeats(finding, command));
+
+    return others.length > 0 && section("Findings", null, others.map(drawFinding));
+}
+
+/** @param {Host} host @returns {Child} */
 function drawDown({ down }) {
     return down.length > 0 && section("Instances that are down", null, h("div.card", null,
         table(["Instance", "Since", "Why", ""], down.map((instance) => [
@@ -119,12 +126,14 @@ function drawForecast(forecast, host, { backend }) {
 function drawMonitors({ monitors }) {
     return monitors.length === 0
         ? nothing("No monitor has checked in from this host, so its protection is not verified.")
-        : h("div.card", null, table(["Monitor", "State", "Last contact", "Version"],
+        : h("div.card", null, table(["Monitor", "State", "Last contact", "Version", ""],
             monitors.map((monitor) => [
                 monitor.monitor,
                 [pill(monitor.state === "ok" ? "done" : "held", words(monitor.state)),
                  monitor.problems.map(({ cause }) => h("p.soft", null, cause))],
-                time(monitor.last_contact), monitor.version])));
+                time(monitor.last_contact), monitor.version,
+                monitor.state !== "ok" && h("span.buttons.end", null, commandButton(
+                    { command: "monitor forget", host: monitor.host, value: monitor.monitor }))])));
 }
 
 /** @param {Record<string, string>} query @returns {View} */
@@ -159,7 +168,7 @@ export function openHost({ name: host = "" }) {
         draw: (summary) => fed(record, ({ host: now }) => [
             drawHeading(now, summary),
             drawWait(now),
-            now.findings.length > 0 && section("Findings", null, now.findings.map(drawFinding)),
+            drawFindings(now),
             Boolean(outages.data?.failures.length || planned.data?.length || outages.error) &&
                 section("Recoveries and planned work",
                     h("a", { href: address("recoveries", { host, since: "30d" }) }, "Earlier"),

@@ -4,9 +4,9 @@
 import { queryText } from "../api.js";
 import { h } from "../dom.js";
 import { Feed, WorkFeed, summaryFeed } from "../feed.js";
-import { count, findingTitle, number } from "../format.js";
+import { count, countHosts, findingTitle, number } from "../format.js";
 import { drawRemedy } from "../remedies.js";
-import { drawHosts } from "../tiles.js";
+import { MAX_NAMED, drawHosts } from "../tiles.js";
 import { drawFailure, drawWork, recentWork } from "../timeline.js";
 import { LEVEL_TONES, address, fed, labelled, section, time } from "../widgets.js";
 
@@ -26,9 +26,10 @@ function whatIsDown({ down, states, engines }) {
     const { text } = down;
 
     if (down.estimated > 0) {
+        const hosts = count(down.hosts_not_counted, "missing host");
+
         return { tone: "failed", answer: count(down.instances + down.estimated, "instance"),
-                 text: `That includes the last count of ${
-                     count(down.hosts_not_counted, "missing host")}.` };
+                 text: `${number(down.estimated)} on ${hosts}, at the last count.` };
     }
     if (down.instances > 0) {
         return { tone: "failed", answer: count(down.instances, "instance"), text };
@@ -78,7 +79,8 @@ export function howProtected({ protection, down }) {
         return { tone: "ignored", answer: "No instance", text: "None is on a host in service." };
     }
     return protection.state === "protected" && down.hosts_not_counted > 0
-        ? { tone, answer: "The rest is", text: protection.text }
+        ? { tone: "held", answer: `Except ${count(down.hosts_not_counted, "host")}`,
+            text: `Protected on the other hosts: ${count(protection.protected, "instance")}.` }
         : { tone, answer, text: protection.text };
 }
 
@@ -98,7 +100,7 @@ function drawNeed(need) {
     return h("article.card.marked.need", { class: LEVEL_TONES[need.level] },
         h("div.head", null, h("h3", null, h("a.plain", { href }, titleOf(need))),
           need.since !== null && h("small", null, "since ", time(need.since))),
-        labelled("Why", need.text),
+        labelled("Status", need.text),
         drawRemedy(need, need.actions));
 }
 
@@ -135,8 +137,10 @@ export function openOverview(query) {
                 drawAnswer("What needs you?", whatNeedsYou(summary), address("", { needs: "all" })),
                 drawAnswer("Are you protected?", howProtected(summary), address("protection"))),
             drawNeeds(summary, query.needs === "all"),
-            drawHosts(summary, filter),
-            drawRecent(),
+            // Many hosts would push a running recovery out of sight.
+            countHosts(summary) > MAX_NAMED && query.segment === undefined
+                ? [drawRecent(), drawHosts(summary, filter)]
+                : [drawHosts(summary, filter), drawRecent()],
         ],
     };
 }

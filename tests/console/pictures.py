@@ -4,6 +4,7 @@ one has died with its BMC."""
 import argparse
 import contextlib
 import pathlib
+import re
 import time
 
 from console.cloud import Cloud
@@ -44,7 +45,7 @@ def cloud_of(n_hosts):
         for number, host in enumerate(hosts):
             for name in NAMES[:3 + number % 3]:
                 nova.boot(host, f"{name}-{number + 1}", metadata={"HA_Enabled": "True"})
-        cloud.start(check_interval=2 if n_hosts <= SEGMENT else 20)
+        cloud.start(check_interval=2 if n_hosts <= SEGMENT else 5)
         yield cloud
 
 
@@ -97,7 +98,7 @@ def fail_hosts(tab, cloud):
     cloud.site.finish(cloud.fail("cmp1"))
     cloud.fail("cmp2", with_its_bmc=True)
     tab.wait_text(".need", "confirm-off cmp2", "is not known to be off")
-    tab.wait_text(".failure", "cmp2", "Held")
+    tab.wait(lambda: re.search(r"(?m)^\d+ s so far", tab.texts(".failure")[0]), "a visible wait")
 
 
 def main():

@@ -31,7 +31,8 @@ pytestmark = pytest.mark.xdist_group("console-pages")
 @pytest.fixture(scope="module", name="cloud")
 def shared_cloud():
     """Its instance has crashed and was restarted, and a monitor has a complaint."""
-    with Cloud({HOSTILE.replace("\u202e", ""): ["cmp1", "cmp2"], "constructor": ["__proto__"]}) as cloud:
+    segment = HOSTILE.replace("\u202e", "")  # the API refuses that character
+    with Cloud({segment: ["cmp1", "cmp2"], "constructor": ["__proto__"]}) as cloud:
         instance = cloud.nova.boot("cmp1", HOSTILE, metadata={"HA_Enabled": "True"})
         cloud.start()
         cloud.check_in("cmp2", problems=[{"kind": "blind", "cause": HOSTILE, "remedy": HOSTILE}])
@@ -63,6 +64,17 @@ def test_names_and_reasons_stay_text_and_a_double_click_acts_once(tab, cloud):
         tab.wait_text("main", "<img src=x onerror=alert(1)>")
         assert tab.texts("main img") == [], page
         assert not tab.browser.run(IS_TOO_WIDE), page
+
+
+def test_a_finding_is_acknowledged_with_a_reason(tab, cloud):
+    tab.open(cloud.url, cloud.token)
+    tab.show("host", name="cmp2")
+    tab.press("Acknowledge")
+    tab.fill("dialog", reason="known")
+    tab.press("Acknowledge", "dialog")
+    tab.wait_dialog("done")
+    tab.press("Close")
+    tab.wait_text("article", "Acknowledged by alice", "known")
 
 
 def test_without_contact_nothing_is_green(tab, cloud):
@@ -125,6 +137,7 @@ def test_each_command_fits_its_route_and_masakari_manage(tab, cloud):
                 const [noun, verb, value] = key.split(" ");
                 const action = {command: `${noun} ${verb}`, value, ...{
                     instance: {instance: "no such"}, work: {work: "no such"},
+                    monitor: {host: "no such", value: "hostmonitor"},
                     finding: {finding: "monitor_dead", host: "no such"}}[noun] ??
                     (command.sends?.includes("segment") ? {segment: "no such"} : {host: "-it's"})};
                 const values = Object.fromEntries((command.fields ?? []).map(

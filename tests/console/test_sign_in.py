@@ -8,7 +8,9 @@ import threading
 import pytest
 
 from fakes.keystone import ModelKeystone, services_of
+from kit.keystone import PASSWORD as KEYSTONE_PASSWORD, Keystone
 from kit.product.ops import Ops
+from kit.servers.mariadb import MariaDb
 from kit.services import Services
 
 SEGMENT = {"segment": {"name": "forged", "recovery_method": "auto", "service_type": "COMPUTE"}}
@@ -112,6 +114,43 @@ def test_keystone_with_a_password_an_application_credential_and_a_token(tab):
         tab.find("button", "Sign in")
         assert len(keystone.revoked) == 2
         assert PASSWORD.strip() not in api.log.read_text()
+
+
+@pytest.mark.full
+@pytest.mark.timeout(1200)
+def test_a_real_keystone(tab):
+    with MariaDb() as server, Keystone(server) as keystone, Services() as services:
+        keystone.register("masakari", "instance-ha", f"http://127.0.0.1:{services.port}/v1")
+        keystone.user("bob", "admin", "reader")
+        services.options["DEFAULT"]["auth_strategy"] = "keystone"
+        services.options["keystone_authtoken"] = keystone.auth("masakari")
+        services.db_sync()
+        services.api()
+        admin = keystone.admin("GET", "/users?name=admin")["users"][0]["id"]
+        credential = keystone.admin("POST", f"/users/{admin}/application_credentials", {
+            "application_credential": {"name": "console"}})["application_credential"]
+
+        def is_revoked(token):
+            return keystone.call("GET", "/auth/projects", token=token, ok=(401, 404))[0] is None
+
+        tab.open(console_of(services))
+        tab.fill(user="bob", password="wrong")
+        tab.press("Sign in")
+        tab.wait_text("[role=alert]", "Keystone has refused")
+        for fields, buttons in (
+                ({"user": "admin", "password": KEYSTONE_PASSWORD}, 2),
+                ({"user": "admin", "password": KEYSTONE_PASSWORD, "project": ""}, 2),
+                ({"method": "A", "id": credential["id"], "secret": credential["secret"]}, 2),
+                ({"user": "bob", "password": KEYSTONE_PASSWORD}, 1)):
+            tab.open(console_of(services))
+            tab.fill(**fields)
+            tab.press("Sign in")
+            tab.wait_text(".answers", "Is anything down?")
+            assert len(tab.texts("header button")) == buttons, fields
+            token = tab.browser.run("return JSON.parse(Object.values(sessionStorage)[0]).token")
+            assert not is_revoked(token)
+            tab.press("Sign out")
+            tab.wait(lambda: is_revoked(token), "the token to be revoked")
 
 
 def test_attempts_to_sign_in_are_checked_and_limited():

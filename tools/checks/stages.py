@@ -137,7 +137,7 @@ def console(stage: Stage) -> None:
 
 
 def console_full(stage: Stage) -> None:
-    """the same without sanitizers, and with 2,000 hosts"""
+    """the same without sanitizers, and with 2,000 hosts and a real Keystone"""
     stage.pytest(build_plain(stage), ["tests/console"], workers=2)
 
 
@@ -292,7 +292,7 @@ STAGES = {
     "functional-plain": Plan(functional_plain, GUESTS),
     "functional-full": Plan(functional_full, GUESTS, "grafana"),
     "console": Plan(console, TEST),
-    "console-full": Plan(console_full, TEST),
+    "console-full": Plan(console_full, f"{TEST} cloud"),
     "cloud": Plan(cloud, f"{TEST} cloud"),
     # It has up to three clouds at a time. Beside it, the Nova of a chain takes 40 s for a start.
     "cloud-full": Plan(cloud_full, f"{TEST} cloud chain", "consul kubernetes mysql8 mysql9",
