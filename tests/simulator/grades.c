@@ -101,7 +101,7 @@ sim_allow_extra_start(SimServer *server)
     }
     sim_log("%s is started once more, as the third grade allows", server->uuid);
     counts[SIM_GRADE_THIRD].n_extra_starts++;
-    server->wish = SIM_WISH_OTHER;
+    server->wish = server->wish == SIM_WISH_ON ? SIM_WISH_ON : SIM_WISH_OTHER;
     return true;
 }
 

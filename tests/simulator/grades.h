@@ -31,8 +31,9 @@ void sim_leave_second_grade(const SimServer *server, const char *why);
 /** sim_grade: @server: (nullable) NULL for the simulation, which has the worst of its instances. */
 SimGrade sim_grade(const SimServer *server);
 
-/** sim_allow_extra_start: an engine starts a server that its owner has stopped or deleted.
- *  Returns: whether its grade allows that. If so, it may run or not from now on. */
+/** sim_allow_extra_start: an engine starts a server that its owner has stopped or deleted, or
+ *  restarts one that is healthy. Returns: whether its grade allows that. If so, one that was to be
+ * off may run or not from now on. */
 bool sim_allow_extra_start(SimServer *server);
 /** sim_count_undecided: the server is undecided at the end of the simulation. */
 void sim_count_undecided(const SimServer *server);

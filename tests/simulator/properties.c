@@ -54,6 +54,15 @@ check_request(SimServer *server, const char *what)
         strcmp(what, "resume") == 0) {
         return;
     }
+    /* An evacuation starts an undecided server that Nova shows as active. Without runs, a late
+     * notification does not say which process it is about. */
+    if (is_healthy && (strcmp(what, "stop") == 0 || strcmp(what, "reset") == 0) &&
+        (!sim_has_runs() ||
+         (server->vanished_life != 0 && server->life == server->vanished_life + 1)) &&
+        sim_allow_extra_start(server)) {
+        server->impaired_life = server->life;
+        return;
+    }
     if (is_healthy && strcmp(what, "start") != 0 && strcmp(what, "mark as active") != 0) {
         sim_fail_in(strcmp(what, "evacuate") == 0 ? SIM_GRADE_FIRST : sim_grade(server),
                     "request to %s %s, which runs on %s", what, server->uuid, server->host->name);

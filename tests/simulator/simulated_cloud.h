@@ -127,6 +127,7 @@ typedef struct {
     bool paused_by_storage;
     bool had_io_errors;     /* its present guest */
     unsigned reported_life; /* the life whose end a monitor has reported */
+    unsigned vanished_life; /* the life of whose end its monitor has found no reason */
     unsigned impaired_life; /* the life of which a monitor said that the guest or a disk hangs */
 
     /* Nova's record. */

@@ -166,6 +166,8 @@ step_at(SimServer *server, const SimHost *host, MskLifeInput input, int64_t at_u
     if ((output.actions & MSK_LIFE_DO_CHECK_IN) != 0) {
         EndedRun ended = {domain, *run, at_us};
 
+        server->vanished_life =
+            run->state == MSK_RUN_VANISHED ? server->life : server->vanished_life;
         g_array_append_vals(ended_runs, &ended, run->state != MSK_RUN_RUNNING ? 1 : 0);
         msk_run_list_note(self->runs, server->uuid, run, domain->since_us);
         sim_check_in_soon(host);
