@@ -144,8 +144,8 @@ class Rest:
         is_json = "json" in (response.headers.get("Content-Type") or "")
         return response.status, response.headers, json.loads(raw) if raw and is_json else raw
 
-    def _ok(self, method, path, body=None):
-        status, _, answer = self.call(method, path, body)
+    def _ok(self, method, path, body=None, headers=None):
+        status, _, answer = self.call(method, path, body, headers)
         if status >= 400:
             raise KitError(f"{method} {path} was answered {status}: {answer}")
         return answer
@@ -154,9 +154,9 @@ class Rest:
         """The body of a GET that must succeed."""
         return self._ok("GET", path)
 
-    def post(self, path, body):
+    def post(self, path, body, headers=None):
         """The body of a POST that must succeed."""
-        return self._ok("POST", path, body)
+        return self._ok("POST", path, body, headers)
 
     def put(self, path, body):
         """The body of a PUT that must succeed."""

@@ -286,7 +286,8 @@ msk_evacuation_wait_for_services(MskEvacuation *self)
     return ruling.kind == MSK_DEFERRED;
 }
 
-/* `instance stop` leaves such a record too, but that instance is moved as a stopped one. */
+/* An instance that was stopped, also by `instance stop`, is moved although its record is given up.
+ */
 bool
 msk_evacuation_is_given_up(const MskEvacuation *self, const char *uuid, const MskMoveRow *row)
 {

@@ -10,16 +10,7 @@
  * that it tries. A round goes on with the moves that earlier ones left unfinished.
  */
 
-#include "engine/move/evacuation.h"
-
-/* How the message of a move begins that the plan has ignored. */
-#define MSK_STAYS_ON_HOST "The instance stays on its host: "
-
-/** msk_round_plan: lists the instances, and makes the moves of @self. Returns: DONE, STOPPED. */
-MskOutcome msk_round_plan(MskEvacuation *self);
-
-/** msk_round_store: Returns: DONE, STOPPED. */
-MskOutcome msk_round_store(MskEvacuation *self);
+#include "engine/move/move_plan.h"
 
 /** msk_round_run: Returns: DONE when no instance is left; NEVER when none that is left can be moved
  *  at all; RETRY_LATER, HOST_ALIVE, STOPPED. */
@@ -34,7 +25,3 @@ bool msk_evacuation_has_open_moves(const MskEvacuation *self);
 
 /** msk_evacuation_has_arrived_on: whether a move of any attempt has @host as its target. */
 bool msk_evacuation_has_arrived_on(const MskEvacuation *self, const char *host);
-
-/** msk_round_list: Returns: (transfer full) the uuids of the instances whose moves have a status
- * from @first to @last, with commas between them. */
-char *msk_round_list(const MskEvacuation *self, MskMoveStatus first, MskMoveStatus last);

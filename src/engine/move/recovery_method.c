@@ -238,9 +238,9 @@ release_unused_host(Moving *self)
     }
 }
 
-/* @failed has failed its evacuations after the last attempt had ended, and those before it have had
- * their turn. They get another only if the method has no other way.
- * Returns: (transfer container) (element-type MskTarget) */
+/* The evacuations to @failed have failed after the last attempt had ended. The reserved hosts
+ * before it were tried already, and are tried again only if the method has no other way. Returns:
+ * (transfer container) (element-type MskTarget) */
 static GPtrArray *
 list_after(const MskRecovery *recovery, MskSurvey *survey, MskTarget *failed)
 {
@@ -338,8 +338,8 @@ go(Moving *self, MskWay way)
     self->outcome = msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : self->outcome;
 }
 
-/* It can request nothing until a slow evacuation of the first way has ended, and the next attempt
- * would begin with that way again. */
+/* The second way can request nothing until a slow evacuation of the first has ended. It waits for
+ * that, because the next attempt would begin with the first way again. */
 static void
 go_second_way(Moving *self, MskWay way)
 {
@@ -352,31 +352,6 @@ go_second_way(Moving *self, MskWay way)
     } while (self->n_rounds > n_rounds && has_failed(self) && is_any_on_its_way(self->evacuation) &&
              msk_now_us() < until_us && msk_recovery_pause(self->recovery, MSK_EVACUATION_POLL_US));
     self->outcome = msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : self->outcome;
-}
-
-/* Instances that have left since the last attempt need no reserved host for their moves to end. */
-static void
-end_departed_moves(Moving *self)
-{
-    MskEvacuation *evacuation = self->evacuation;
-    GArray *all = evacuation->moves;
-    g_autoptr(GArray) departed = g_array_new(FALSE, FALSE, sizeof(MskMove));
-
-    for (unsigned i = 0; i < all->len; i++) {
-        if (g_array_index(all, MskMove, i).instance == NULL) {
-            g_array_append_val(departed, g_array_index(all, MskMove, i));
-        }
-    }
-    evacuation->moves = departed;
-    if (departed->len > 0 && msk_round_run(evacuation) == MSK_STOPPED) {
-        self->outcome = MSK_STOPPED;
-    }
-    evacuation->moves = all;
-    for (unsigned i = 0, k = 0; i < all->len; i++) {
-        if (g_array_index(all, MskMove, i).instance == NULL) {
-            g_array_index(all, MskMove, i) = g_array_index(departed, MskMove, k++);
-        }
-    }
 }
 
 static MskOutcome
@@ -437,8 +412,6 @@ msk_move_by_method(MskEvacuation *evacuation)
     if (self.n_rounds == 0 && msk_evacuation_check(evacuation) == MSK_HOST_ALIVE) {
         evacuation->has_no_target = true;
         run_round(&self, NULL);
-    } else if (self.n_rounds == 0 && self.outcome != MSK_STOPPED) {
-        end_departed_moves(&self);
     }
     if (self.outcome != MSK_STOPPED && !has_failed(&self) &&
         !msk_evacuation_has_open_moves(evacuation)) {

@@ -195,7 +195,8 @@ needs_lock(const MskEvacuationFacts *facts)
     return !facts->server->locked && !facts->skips_lock;
 }
 
-/* Its owner cannot start a server that is in error. One that should run has a record for that. */
+/* The host lives again. A stopped server that the move has left in error is stopped again, as its
+ * owner could not start it otherwise. One that should run is restarted because of its record. */
 static MskEvacuationStep
 decide_staying(const MskEvacuationFacts *facts, char **ret_reason)
 {

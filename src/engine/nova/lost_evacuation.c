@@ -171,35 +171,6 @@ has_taken_later_one(const GPtrArray *migrations, const MskMigration *migration, 
     return false;
 }
 
-/* Nova has evacuated the server from that host, and so took it for down. If it has been missing
- * ever since, the scheduler cannot have chosen it, whether or not it is proven to be off.
- * @status: (nullable) */
-static bool
-is_missing_since_evacuation(MskRecovery *recovery, const MskHostRecord *status, const char *uuid)
-{
-    if (status == NULL || status->evidence.absence == MSK_ABSENCE_NONE) {
-        return false;
-    }
-    MskWallTime missing_since = msk_to_wall(status->evidence.missing_since, status->ahead_us);
-    MskComputeCall call = msk_recovery_read(recovery);
-    g_autoptr(GError) error = NULL;
-    g_autoptr(GPtrArray) migrations =
-        msk_compute_list_migrations(recovery->context->compute, &call, status->host->name, &error);
-
-    if (migrations == NULL) {
-        msk_recovery_failed(recovery, error);
-        return false;
-    }
-    for (unsigned i = 0; i < migrations->len; i++) {
-        const MskMigration *one = g_ptr_array_index(migrations, i);
-
-        if (g_strcmp0(one->instance_uuid, uuid) == 0 && g_str_equal(one->status, "done")) {
-            return !is_after(recovery, status, missing_since, one->created_us + MSK_SYNCED_SKEW_US);
-        }
-    }
-    return false;
-}
-
 /* A migration names the scheduler's choice only once that host has taken the request. Until then
  * only Placement knows it. It also keeps the allocations on hosts that the server was evacuated
  * from earlier, so all must be off, and one must have failed since the request.
@@ -232,9 +203,6 @@ has_failed_target(MskRecovery *recovery, const GPtrArray *migrations, const MskM
         g_autoptr(MskHostRecord) status = read_status(recovery, name);
         bool is_off = stays_off(recovery, name, status);
 
-        if (!is_off && is_missing_since_evacuation(recovery, status, migration->instance_uuid)) {
-            continue;
-        }
         if (!is_off && living != NULL) {
             return false;
         }

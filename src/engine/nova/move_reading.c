@@ -22,7 +22,7 @@ static void
 take_server(MskNovaMove *self, MskServer *server, int64_t asked_us)
 {
     const MskServer *last = self->record.server;
-    /* That may be an evacuation which began after the migrations were read. */
+    /* A new rebuild may be an evacuation that began after the migrations were read. */
     bool begins_rebuild =
         msk_server_is_being_rebuilt(server) && (last == NULL || !msk_server_is_being_rebuilt(last));
 
@@ -65,7 +65,8 @@ msk_nova_move_read_server(MskNovaMove *self)
                                 msk_evacuation_is_given_up(self->evacuation, ref.uuid, self->row);
             return MSK_DONE;
         }
-        (void) msk_recovery_back_off(self->recovery, &n_tries, &call, error); /* the loop asks */
+        (void) msk_recovery_back_off(self->recovery, &n_tries, &call,
+                                     error); /* the loop checks for a stop */
     }
     return MSK_STOPPED;
 }

@@ -83,7 +83,7 @@ on_sent(MskNovaMove *self, MskEvacuationStep step)
     if (step == MSK_STEP_EVACUATE) {
         self->facts.phase = MSK_EVACUATION_ACCEPTED;
         self->is_timed = true;
-        self->has_ended = false; /* that was an earlier one */
+        self->has_ended = false; /* what has ended was an earlier evacuation */
         msk_nova_move_start_clock(self);
     }
 }
@@ -96,7 +96,7 @@ end_for_good(MskNovaMove *self, const char *message)
     return MSK_DONE;
 }
 
-/* A request without an answer may still take effect: what comes next must not run into it. */
+/* A request without an answer may still take effect, so the move waits before its next step. */
 static MskOutcome
 on_refused(MskNovaMove *self, MskEvacuationStep step, const MskComputeCall *call,
            const GError *error)
@@ -122,7 +122,7 @@ on_refused(MskNovaMove *self, MskEvacuationStep step, const MskComputeCall *call
     if (step == MSK_STEP_EVACUATE && call->effect_unknown) {
         self->facts.phase = MSK_EVACUATION_UNANSWERED;
     } else if (step == MSK_STEP_EVACUATE) {
-        msk_nova_move_leave_place(self); /* others go first */
+        msk_nova_move_leave_place(self); /* other moves go on meanwhile */
     }
     pause_us = call->effect_unknown ? MAX(pause_us, MSK_EVACUATION_SETTLE_US) : pause_us;
     self->changed_us = msk_now_us() + pause_us;
@@ -142,9 +142,9 @@ foresee_refusal(MskNovaMove *self)
     if (!msk_compute_has_share(self->recovery->context->compute, &call, server->uuid,
                                &server->has_share, &error) &&
         error->code != MSK_ERROR_DENIED) {
-        msk_recovery_failed(self->recovery, error); /* it is tried */
+        msk_recovery_failed(self->recovery, error); /* the evacuation is tried anyway */
     }
-    self->fresh_us += msk_now_us() - asked_us; /* else a slow Nova is never asked to reset it */
+    self->fresh_us += msk_now_us() - asked_us; /* a slow query must not expire the record */
     return msk_refusal_foresee(server, MSK_REFUSES_EVACUATION);
 }
 
@@ -168,7 +168,7 @@ find_queued_start(MskNovaMove *self)
                                      &error)) {
         msk_recovery_failed(self->recovery, error);
     }
-    self->fresh_us += msk_now_us() - asked_us; /* else a slow Nova is never asked to reset it */
+    self->fresh_us += msk_now_us() - asked_us; /* a slow query must not expire the record */
     if (!is_queued) {
         return NULL;
     }
@@ -203,8 +203,8 @@ msk_nova_move_request(MskNovaMove *self, MskEvacuationStep step)
     if (outcome == MSK_STOPPED) {
         return MSK_STOPPED;
     }
-    /* Nova would evacuate it as stopped. From a source that is back it is not evacuated again after
-     * the reset, but started there. */
+    /* Nova leaves a stopped server off, so one that is to run is reset first. If its host is back,
+     * it is then started there. */
     bool would_stay_off = self->facts.open == MSK_OPEN_LOST &&
                           self->record.server->vm_state == MSK_VM_STOPPED &&
                           self->row->wish == MSK_WISH_RUNNING;
@@ -227,7 +227,7 @@ msk_nova_move_request(MskNovaMove *self, MskEvacuationStep step)
     if (queued != NULL) {
         return msk_nova_move_end(self, MSK_MOVE_FAILED, queued);
     }
-    if (step == MSK_STEP_STOP && !self->facts.is_stopping) { /* later ones get no more time */
+    if (step == MSK_STEP_STOP && !self->facts.is_stopping) { /* for the first stop only */
         self->facts.is_stopping = true;
         self->deadline_us =
             msk_now_us() + self->recovery->context->settings->wait_period_after_power_off_us;
@@ -241,7 +241,7 @@ msk_nova_move_request(MskNovaMove *self, MskEvacuationStep step)
 
     if (result == MSK_ACT_REFUSED || result == MSK_ACT_STOPPED) {
         self->deadline_us += MSK_GATE_POLL_US;
-        return msk_nova_move_pause(self, MSK_GATE_POLL_US); /* then it finds out why */
+        return msk_nova_move_pause(self, MSK_GATE_POLL_US); /* the next check says why */
     }
     if (msk_now_us() - sent_us > MSK_SLOW_REQUEST_US ||
         (!is_sent && error->code == MSK_ERROR_UNAVAILABLE)) {

@@ -24,7 +24,7 @@ read_actions(MskNovaMove *self)
         GPtrArray *actions = msk_compute_list_actions(recovery->context->compute, &call,
                                                       self->row->instance_uuid, &error);
 
-        if (actions != NULL) { /* otherwise a slow Nova is never asked to evacuate it */
+        if (actions != NULL) { /* a slow query must not expire the record */
             self->fresh_us += msk_now_us() - asked_us;
             return actions;
         }
@@ -124,21 +124,6 @@ set_wish(MskMoveRow *row, MskWish wish, MskOffCause off_cause)
     row->off_cause = off_cause;
 }
 
-/* Most servers need no query of their actions, because their monitor agrees with Nova's record. */
-static bool
-is_plain(const MskNovaSources *from, bool is_shown_running)
-{
-    const MskBackendFacts facts = {.shown = is_shown_running ? MSK_RUN_RUNNING : MSK_RUN_UNKNOWN};
-    MskShould should = msk_should_run(from->record, &facts).verdict;
-
-    if (is_shown_running) {
-        return should == MSK_SHOULD_RUN && from->stored.wish != MSK_WISH_STOPPED;
-    }
-    return should == MSK_SHOULD_STAY_OFF && from->server->vm_state == MSK_VM_STOPPED &&
-           from->record->run.state == MSK_RUN_STOPPED && from->move->wish != MSK_WISH_RUNNING &&
-           from->record->state == MSK_AT_REST && !from->record->is_given_up;
-}
-
 void
 msk_nova_move_find_wish(MskNovaMove *self)
 {
@@ -148,6 +133,7 @@ msk_nova_move_find_wish(MskNovaMove *self)
     MskNovaSources from = {.server = server, .move = row};
     bool is_shown_running = msk_server_is_shown_running(server);
 
+    /* An error hides how it was, so what an earlier check has found stands. */
     if ((is_in_error(server) && row->wish == MSK_WISH_STOPPED) ||
         !read_record(self->recovery, server, &record) ||
         MSK_RECOVERY_STORE(self->recovery, msk_store_wish, server->uuid, &from.stored) !=
@@ -155,8 +141,11 @@ msk_nova_move_find_wish(MskNovaMove *self)
         return;
     }
     from.record = record;
-    if (is_plain(&from, is_shown_running)) {
-        set_wish(row, is_shown_running ? MSK_WISH_RUNNING : MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE);
+    /* Most servers need no query of their actions: Nova and the monitor agree that they ran. */
+    if (is_shown_running && from.stored.wish != MSK_WISH_STOPPED &&
+        msk_should_run(record, &(MskBackendFacts){.shown = MSK_RUN_RUNNING}).verdict ==
+            MSK_SHOULD_RUN) {
+        set_wish(row, MSK_WISH_RUNNING, MSK_OFF_ON_PURPOSE);
         return;
     }
     g_autoptr(GPtrArray) actions = read_actions(self);

@@ -193,8 +193,7 @@ is_stuck_without_qemu(const MskNovaSources *from)
     bool is_evacuation = msk_action_does(last, MSK_ACTION_EVACUATES);
     /* An operation that began after the crash may just be slow. */
     bool began_before_crash =
-        from->record->run.state != MSK_RUN_RUNNING && from->record->run.state != MSK_RUN_STOPPED &&
-        from->record->need != MSK_NEED_RESTART_AFTER_HANG &&
+        from->record->run.state == MSK_RUN_CRASHED &&
         (last == NULL || last->start_us <= reported_us(from->record) + MSK_CLOCK_SKEW_US);
 
     if (server->vm_state == MSK_VM_ERROR && (msk_has_last_request_failed(from->actions) ||
@@ -209,8 +208,7 @@ is_stuck_without_qemu(const MskNovaSources *from)
         return msk_action_time_us(last) + MSK_CLOCK_SKEW_US < server->updated_us;
     }
     if (g_str_equal(task, "rebuild_spawning") || g_str_equal(task, "image_pending_upload")) {
-        /* These two note the power state when they begin, so OFF means that the crash came first.
-         */
+        /* Both note the power state when they begin, so OFF means that the crash came first. */
         return began_before_crash && server->power_state != MSK_POWER_OFF;
     }
     return g_str_equal(task, "powering-on") ||
@@ -287,10 +285,12 @@ observe_power(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrAr
 /* Nova calls a live migration completed even if the guest was dead all along. The monitor reports
  * the run of a guest that was taken along as migrated. */
 static bool
-is_dead_since_crash(const MskInstanceRecord *record, const GPtrArray *actions)
+is_dead_since_crash(const MskInstanceRecord *record, const GPtrArray *actions,
+                    const MskMigration *completed)
 {
     return record->run.number != 0 && record->run.state == MSK_RUN_CRASHED &&
            msk_is_failed_run_last(record) &&
+           reported_us(record) < completed->created_us + MSK_SYNCED_SKEW_US &&
            msk_action_time_us(msk_last_action(actions, MSK_ACTION_BOOTS)) <
                reported_us(record) - MSK_CLOCK_SKEW_US;
 }
@@ -324,7 +324,7 @@ check_live_migrations(MskRecovery *recovery, const MskServer *server, const GPtr
             continue;
         }
         if (!is_on_source || msk_was_placed_since(actions, one) ||
-            is_dead_since_crash(recovery->instance, actions)) {
+            is_dead_since_crash(recovery->instance, actions, one)) {
             return true;
         }
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
@@ -358,39 +358,21 @@ observe_live_migrations(MskRecovery *recovery, const MskServer *server, const GP
     return details->error->code == MSK_ERROR_CONFLICT ? MSK_OBSERVED_BUSY : MSK_OBSERVED_UNKNOWN;
 }
 
-static bool
-is_unprotected(MskRecovery *recovery, const MskServer *server)
-{
-    g_autoptr(MskInstanceRecord) record = NULL;
-
-    return server->host != NULL &&
-           msk_recovery_read_instance(recovery, server->host, server->uuid, &record) &&
-           record == NULL;
-}
-
-/* Returns: (static) (nullable) why the instance is not this recovery's to restart. */
+/* Returns: (static) (nullable) why this recovery must leave the instance alone. */
 static const char *
-find_other_charge(MskRecovery *recovery, const MskInstanceQuery *query, const GPtrArray *actions)
+find_reason_to_skip(const MskInstanceQuery *query, const GPtrArray *actions, bool is_elsewhere)
 {
-    const MskServer *server = query->server;
     const MskServerAction *last = last_operation(actions);
-    MskReason no_stop = msk_refusal_foresee(server, MSK_REFUSES_STOP);
+    MskReason no_stop = msk_refusal_foresee(query->server, MSK_REFUSES_STOP);
 
     if (no_stop != MSK_REASON_NONE) {
         return msk_reason_type(no_stop)->text;
     }
-    if (is_on_notifying_host(recovery, server) || query->stopped_by_recovery) {
-        return NULL;
-    }
-    if (server->vm_state == MSK_VM_ERROR && msk_action_does(last, MSK_ACTION_EVACUATES) &&
-        last->ours) {
-        return "its evacuation has failed, and the recovery of its host goes on";
-    }
-    bool was_there_before =
-        msk_action_time_us(last) < reported_us(recovery->instance) - MSK_CLOCK_SKEW_US;
+    bool is_left_by_move = is_elsewhere && query->server->vm_state == MSK_VM_ERROR &&
+                           msk_action_does(last, MSK_ACTION_EVACUATES) && last->ours;
 
-    return !query->started_by_recovery && was_there_before && is_unprotected(recovery, server)
-               ? "it was on a host in no segment before that failure"
+    return is_left_by_move && !query->stopped_by_recovery
+               ? "its evacuation has failed, and the recovery of its host goes on"
                : NULL;
 }
 
@@ -399,7 +381,7 @@ facts_of(const MskRecoveryContext *context, const MskNovaSources *from)
 {
     MskBackendFacts facts = msk_nova_facts(from);
 
-    /* With this option, the owner's stop counts as little as the one in a reboot. */
+    /* With this option the owner's stop is undone, although the monitor has reported it too. */
     if (facts.wish == MSK_WISH_STOPPED && context->settings->restart_stopped_instances) {
         facts.wish = MSK_WISH_RUNNING;
         facts.is_interrupted = true;
@@ -429,7 +411,7 @@ observe_by_actions(MskRecovery *recovery, const MskInstanceQuery *query, const M
         return MSK_OBSERVED_OFF;
     }
     details->is_elsewhere = !is_on_notifying_host(recovery, server);
-    details->why = find_other_charge(recovery, query, from->actions);
+    details->why = find_reason_to_skip(query, from->actions, details->is_elsewhere);
     if (details->why != NULL) {
         return MSK_OBSERVED_MOVED;
     }

@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "compute/nova_client.h"
-#include "engine/move/move_round.h"
+#include "engine/move/move_plan.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
 #include "engine/nova/move_private.h"
@@ -75,7 +75,7 @@ wait_for_nova(MskNovaMove *self)
         msk_nova_move_leave_place(self);
         return msk_nova_move_pause(self, MSK_MOVE_POLL_US);
     }
-    /* One that an earlier engine has requested may have none. */
+    /* An evacuation that an earlier engine has requested has no place yet. */
     self->has_place = self->has_place || msk_limit_try(&self->evacuation->places);
     self->has_ended = msk_server_poller_wait(msk_nova_state(self->recovery->context)->poller,
                                              self->recovery, &wait);
@@ -99,7 +99,7 @@ settle(MskNovaMove *self)
     return msk_nova_move_pause(self, MSK_EVACUATION_SETTLE_US);
 }
 
-/* Afterwards the record may be too old. */
+/* Waits until fewer evacuations are under way than the pace allows. */
 static MskOutcome
 enter_place(MskNovaMove *self)
 {
@@ -112,7 +112,7 @@ enter_place(MskNovaMove *self)
     return msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : MSK_DONE;
 }
 
-/* @host: see msk_evacuation_find_dead_end(). Afterwards the record may be too old. */
+/* Waits until the scheduler can no longer choose the dead @host. */
 static MskOutcome
 wait_until_avoided(MskNovaMove *self, const char *host)
 {
@@ -165,7 +165,7 @@ wait_for_arrival(MskNovaMove *self)
         while (msk_now_us() - began_us < MSK_STUCK_TASK_US &&
                msk_recovery_pause(self->recovery, MSK_SETTLE_US) && is_arriving(self)) {
         }
-        (void) msk_recovery_pause(self->recovery, MSK_SETTLE_US); /* its state is written last */
+        (void) msk_recovery_pause(self->recovery, MSK_SETTLE_US); /* Nova writes the error last */
         self->changed_us = msk_now_us();
     }
     self->deadline_us += msk_now_us() - began_us;
@@ -193,8 +193,8 @@ succeed(MskNovaMove *self)
     return msk_nova_move_end(self, MSK_MOVE_SUCCEEDED, NULL);
 }
 
-/* The one other place where it can run is where it was being migrated to. An evacuation to that
- * host would remove the disk of the server that runs there. */
+/* The server may be running on the target of its live migration. An evacuation to that host would
+ * remove its disk. */
 static MskOutcome
 fail_migrating(MskNovaMove *self)
 {
@@ -224,7 +224,7 @@ restore_state(MskNovaMove *self, MskEvacuationStep step)
     g_autoptr(GError) error = NULL;
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(self->recovery->context->compute, &call,
                                                             self->row->instance_uuid, &error);
-    /* Otherwise this move has just seen its own evacuation end. */
+    /* A move that has just seen its own evacuation end can do without the actions. */
     bool needs_actions = self->facts.phase != MSK_EVACUATION_ACCEPTED;
 
     if (actions == NULL && needs_actions && self->facts.is_late) {
@@ -245,11 +245,11 @@ restore_state(MskNovaMove *self, MskEvacuationStep step)
                            &from.stored) != MSK_STORE_DONE) {
         return MSK_STOPPED;
     }
-    /* Otherwise a slow Nova is never asked to stop it. */
+    /* With a slow Nova, the record would otherwise always be too old for the request. */
     self->fresh_us = MAX(self->fresh_us, msk_now_us() + MSK_SLOW_DECISION_LIFETIME_US);
     const MskServerAction *own = actions != NULL ? msk_nova_own_request(&from) : NULL;
 
-    /* The engine's last request is a start if its owner has used it and it has crashed since. */
+    /* If the engine's last request is a start, a later recovery has found that it should run. */
     return actions == NULL || msk_action_does(own, MSK_ACTION_EVACUATES | MSK_ACTION_STOPS)
                ? msk_nova_move_request(self, step)
                : succeed(self);
@@ -355,7 +355,7 @@ do_step(MskNovaMove *self)
     g_assert_not_reached();
 }
 
-/* Takes as many steps as can rest on one record. */
+/* Takes steps until the move ends, or Nova's record of the server is too old. */
 static MskOutcome
 act_on_record(MskNovaMove *self)
 {
@@ -366,7 +366,8 @@ act_on_record(MskNovaMove *self)
     facts->migrations_known = self->migrations == MSK_MIGRATIONS_JUST_READ ||
                               (self->migrations == MSK_MIGRATIONS_OF_PLAN &&
                                facts->phase == MSK_EVACUATION_NOT_REQUESTED);
-    /* For the next record. While a cell hangs, the check of the host can outlast each list. */
+    /* Migrations that show nothing under way stay valid for the next record. While a cell hangs,
+     * reading them again would take longer than a record is valid. */
     if (self->migrations == MSK_MIGRATIONS_JUST_READ) {
         bool is_quiet = facts->open == MSK_OPEN_NONE && !msk_server_is_being_rebuilt(facts->server);
 
@@ -434,8 +435,8 @@ msk_nova_unlock(MskRecovery *recovery, MskMoveRow *row)
                                 &error) &&
         error->code != MSK_ERROR_NOT_FOUND) {
         msk_recovery_failed(recovery, error);
-        (void) msk_recovery_pause(recovery,
-                                  msk_nova_pause_after_failure(&call)); /* the caller asks */
+        (void) msk_recovery_pause(
+            recovery, msk_nova_pause_after_failure(&call)); /* the caller checks for a stop */
         return false;
     }
     row->locked = false;

@@ -120,7 +120,7 @@ msk_read_cut_off_report(MskRecovery *recovery, const MskHostRecord *record, MskS
     return true;
 }
 
-/* Marks the instances that move_round.c will not move, whatever the room, and those that are off
+/* Marks the instances that move_plan.c will not move, whatever the room, and those that are off
  * but are to run. */
 static void
 apply_records(void *target, void *data)

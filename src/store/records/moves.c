@@ -193,15 +193,6 @@ msk_store_moves_list(MskStore *self, const char *notification_uuid, GPtrArray **
 }
 
 MskStoreResult
-msk_store_moves_list_unfinished(MskStore *self, const char *source_host, GPtrArray **ret,
-                                GError **error)
-{
-    return list_moves(
-        self, SELECT "t.source_host = ? AND t.status IN ('ongoing', 'failed') ORDER BY t.id",
-        source_host, ret, error);
-}
-
-MskStoreResult
 msk_store_moves_list_open(MskStore *self, GPtrArray **ret, GError **error)
 {
     return list_moves(self,

@@ -86,12 +86,6 @@ MskStoreResult msk_store_moves_save(MskStore *self, const MskClaimRef *ref, cons
 MskStoreResult msk_store_moves_list(MskStore *self, const char *notification_uuid, GPtrArray **ret,
                                     GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_store_moves_list_unfinished: the same for those from a host that have failed or are ongoing,
- *  of any notification. */
-MskStoreResult msk_store_moves_list_unfinished(MskStore *self, const char *source_host,
-                                               GPtrArray **ret,
-                                               GError **error) G_GNUC_WARN_UNUSED_RESULT;
-
 /** msk_store_moves_list_open: the same for the pending and ongoing ones of all running recoveries.
  */
 MskStoreResult msk_store_moves_list_open(MskStore *self, GPtrArray **ret,

@@ -65,16 +65,15 @@ test_the_next_engine_reads_what_was_saved(void)
     static const struct {
         MskMoveStatus status;
         MskWish wish;
-MskOffCause off_cause;
+        MskOffCause off_cause;
         bool locked;
         bool has_message;
-        bool is_unfinished;
     } rows[] = {
-        {MSK_MOVE_PENDING, MSK_WISH_UNKNOWN, 0, false, false, false},
-        {MSK_MOVE_ONGOING, MSK_WISH_RUNNING, 0, true, false, true},
-        {MSK_MOVE_FAILED, MSK_WISH_STOPPED, MSK_OFF_IN_ERROR, true, true, true},
-        {MSK_MOVE_IGNORED, MSK_WISH_STOPPED, MSK_OFF_UNDECIDED, false, true, false},
-        {MSK_MOVE_SUCCEEDED, MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE, false, true, false},
+        {MSK_MOVE_PENDING, MSK_WISH_UNKNOWN, 0, false, false},
+        {MSK_MOVE_ONGOING, MSK_WISH_RUNNING, 0, true, false},
+        {MSK_MOVE_FAILED, MSK_WISH_STOPPED, MSK_OFF_IN_ERROR, true, true},
+        {MSK_MOVE_IGNORED, MSK_WISH_STOPPED, MSK_OFF_UNDECIDED, false, true},
+        {MSK_MOVE_SUCCEEDED, MSK_WISH_STOPPED, MSK_OFF_ON_PURPOSE, false, true},
     };
     World world;
     g_autoptr(GPtrArray) moves = plan_moves();
@@ -88,7 +87,6 @@ MskOffCause off_cause;
     first->start_us = INT64_C(1795418060000000);
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
         g_autoptr(GPtrArray) read = NULL;
-        g_autoptr(GPtrArray) unfinished = NULL;
 
         g_test_message("%s", msk_move_status_name(rows[i].status));
         first->status = rows[i].status;
@@ -97,9 +95,7 @@ MskOffCause off_cause;
         first->locked = rows[i].locked;
         ASSERT_DONE(save(&world, moves, error));
         ASSERT_DONE(msk_store_moves_list(store, world.ref.notification_uuid, &read, error));
-        ASSERT_DONE(msk_store_moves_list_unfinished(store, "h1", &unfinished, error));
         g_assert_cmpuint(read->len, ==, 2);
-        g_assert_cmpuint(unfinished->len, ==, rows[i].is_unfinished);
         const MskMoveRow *one = g_ptr_array_index(read, 0);
 
         g_assert_cmpstr(one->uuid, ==, first->uuid);

@@ -74,7 +74,7 @@ def test_it_waits_for_a_live_migration_without_a_task(nova, site, end):
     instance = nova.boot("cmp1")
     nova.crash(instance)
     migration = nova.live_migration(instance, "cmp2", "accepted")
-    notification = site.report("cmp1", instance)
+    notification = site.report("cmp1", instance, run=7)
     wait_until(lambda: "its live migration has not ended" in engine.log.read_text("utf-8"), 60,
                "the reason for the wait")
     assert not requests(nova)

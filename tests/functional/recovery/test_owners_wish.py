@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Whether an instance runs after its evacuation or restart, by its monitor and Nova's action log.
 The test is the monitor."""
-import datetime
 import json
 import time
 
@@ -19,13 +18,8 @@ def report_runs(site, host, runs):
 
 
 def report_power_off(site, guest, run, ago_s):
-    when = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=ago_s)
-    status, _, body = site.rest.call("POST", "/notifications", {"notification": {
-        "type": "VM", "hostname": "cmp1", "generated_time": when.strftime("%Y-%m-%dT%H:%M:%S.%f"),
-        "payload": {"event": "LIFECYCLE", "instance_uuid": guest,
-                    "vir_domain_event": "STOPPED_SHUTDOWN"}}}, {"X-Masakari-Run": str(run)})
-    assert status == 202, body
-    site.end(body["notification"]["notification_uuid"])
+    site.end(site.post("VM", "cmp1", {"event": "LIFECYCLE", "instance_uuid": guest,
+                                      "vir_domain_event": "STOPPED_SHUTDOWN"}, ago_s, run))
 
 
 def evacuate(site):

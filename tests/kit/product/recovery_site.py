@@ -43,20 +43,21 @@ class Reports:
                 "control_attributes": attributes if hosts[:1] == (host,) else "none"}})
         return uuid
 
-    def post(self, kind, host, payload, age_s=0):
-        """A notification of now, or of so long ago; returns its uuid."""
+    def post(self, kind, host, payload, age_s=0, run=None):
+        """A notification of now, or of so long ago; returns its uuid. `run`: its number."""
         when = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=age_s)
         made = self.rest.post("/notifications", {"notification": {
             "type": kind, "hostname": host, "payload": payload,
-            "generated_time": when.strftime("%Y-%m-%dT%H:%M:%S.%f")}})
+            "generated_time": when.strftime("%Y-%m-%dT%H:%M:%S.%f")}},
+            *([] if run is None else [{"X-Masakari-Run": str(run)}]))
         return made["notification"]["notification_uuid"]
 
-    def report(self, host="cmp1", guest=None):
+    def report(self, host="cmp1", guest=None, run=None):
         """Says that a host is gone, or a VM on it, as the monitors do."""
         if guest is None:
             return self.post("COMPUTE_HOST", host, HOST_GONE)
         return self.post("VM", host, {"event": "LIFECYCLE", "instance_uuid": guest,
-                                      "vir_domain_event": "STOPPED_FAILED"})
+                                      "vir_domain_event": "STOPPED_FAILED"}, run=run)
 
     def show(self, uuid):
         """A notification."""

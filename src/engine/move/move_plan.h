@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* move_plan: selects the instances of a failed host for a round of moves, see move_round.h. */
+
+#include "engine/move/evacuation.h"
+
+/* How the message of a move begins that the plan has ignored. */
+#define MSK_STAYS_ON_HOST "The instance stays on its host: "
+
+/** msk_round_plan: lists the instances, and makes the moves of @self. Returns: DONE, STOPPED. */
+MskOutcome msk_round_plan(MskEvacuation *self);
+
+/** msk_round_store: Returns: DONE, STOPPED. */
+MskOutcome msk_round_store(MskEvacuation *self);
+
+static inline MskMove *
+msk_move_at(const MskEvacuation *self, unsigned i)
+{
+    return &g_array_index(self->moves, MskMove, i);
+}
+
+/** msk_move_tell_end: stores the event of a move that has ended. */
+void msk_move_tell_end(MskEvacuation *self, const MskMoveRow *row);
+
+/** msk_is_waiting_to_run: whether a record on any host says that it is down and should run. */
+bool msk_is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance);
+
+/** msk_round_list: Returns: (transfer full) the uuids of the instances whose moves have a status
+ * from @first to @last, with commas between them. */
+char *msk_round_list(const MskEvacuation *self, MskMoveStatus first, MskMoveStatus last);
