@@ -9,6 +9,7 @@
 #include "simulated_database.h"
 #include "simulated_storage.h"
 #include "simulation.h"
+#include "store/records/check_in.h"
 #include "store/records/claims.h"
 #include "store/records/host_edit.h"
 #include "store/records/instance_records.h"
@@ -509,6 +510,11 @@ operator_removes_host(SimHost *host)
         server->unseen_us = server->host == host ? sim_now_us() : server->unseen_us;
     }
     sim_log("the operator adds %s to segment %u", host->name, host->segment);
+    /* Nothing watches a host outside a cluster before its first check-in. */
+    if (site.has_no_cluster) {
+        sim_sleep(MSK_CHECK_IN_OFTEN_S * SECOND);
+        sim_give_up_servers(host, SIM_EXEMPT_HOST_REMOVED);
+    }
 }
 
 /* ---- what the product asks for ----------------------------------------------------------- */
