@@ -52,14 +52,6 @@ has_ended_on(const MskHostReading *reading, const MskSighting *sighting, MskTomb
            (server->stop_reason == MSK_STOP_FAILURE && tombstone != MSK_TOMBSTONE_ABANDONED);
 }
 
-/* An outage that is not recorded yet is the newest. */
-static bool
-was_heard_later(const MskKvmHost *host, const MskKvmHost *other)
-{
-    return other->last.outage != 0 &&
-           (host->last.outage == 0 || host->last.outage > other->last.outage);
-}
-
 /* The segment of a source that was removed is no longer known. */
 static bool
 may_be_peer(const MskKvmHost *host, const MskKvmHost *source)
@@ -86,8 +78,7 @@ find_destination(const MskHostReading *reading, const MskGuestSearch *search,
         bool is_evacuated = one->host->is_off && tombstone == MSK_TOMBSTONE_EVACUATED;
 
         /* It has only just become unreachable, or it would not have been asked. */
-        if (one->error != NULL && !is_evacuated && may_be_peer(one->host, reading->host) &&
-            (silent == NULL || was_heard_later(one->host, silent))) {
+        if (one->error != NULL && !is_evacuated && may_be_peer(one->host, reading->host)) {
             silent = one->host;
         }
         ended = has_ended_on(reading, one, tombstone) ? one->host : ended;

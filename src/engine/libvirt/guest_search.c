@@ -122,11 +122,18 @@ msk_sighting_may_hide_since_boot(const MskSighting *self, const MskKvmHost *sour
     return msk_sighting_may_hide(self, source) || msk_sighting_may_hide(self, &before_boot);
 }
 
+/* A start that the engine has requested since has outdated that run. */
+bool
+msk_ran_until_boot(const MskInstanceRecord *record)
+{
+    return record->run.state == MSK_RUN_HOST_DOWN ||
+           (record->state != MSK_AT_REST && msk_is_later(record->started_at, record->reported_at));
+}
+
 bool
 msk_is_unexplained_since_boot(const MskKvmHost *host, const MskInstanceRecord *record)
 {
-    return host->has_monitor && msk_down_was_lost_with_host(record) &&
-           record->run.state != MSK_RUN_HOST_DOWN;
+    return host->has_monitor && msk_down_was_lost_with_host(record) && !msk_ran_until_boot(record);
 }
 
 char *

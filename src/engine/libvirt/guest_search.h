@@ -50,6 +50,9 @@ const MskSighting *msk_guest_search_find(const MskGuestSearch *self, const char 
 /** msk_sighting_may_hide: whether that host is silent, and may run an instance of @source. Pure. */
 bool msk_sighting_may_hide(const MskSighting *self, const MskKvmHost *source);
 
+/** msk_ran_until_boot: whether the monitor of the host of @record says so. Pure. */
+bool msk_ran_until_boot(const MskInstanceRecord *record);
+
 /**
  * msk_is_unexplained_since_boot: a boot erases the reason why a domain is off, which may have been
  * a migration that the inventory has not seen. Only the host's monitor knows better. Without one

@@ -29,36 +29,16 @@ msk_boot_compare(const MskLastReading *last, int64_t uptime_s, MskRecordTime now
                                                                                 : MSK_BOOT_SAME;
 }
 
-/* Whether it ran on another host of @search until that host booted. @down: of all hosts. */
-static bool
-was_lost_elsewhere(const MskGuestSearch *search, const GPtrArray *down, const char *uuid)
-{
-    for (unsigned i = 0; i < down->len; i++) {
-        const MskInstanceRecord *record = g_ptr_array_index(down, i);
-        const MskSighting *there = msk_guest_search_find(search, record->host_uuid);
-
-        if (g_str_equal(record->uuid, uuid) && there != NULL && there->server != NULL &&
-            msk_down_was_lost_with_host(record)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A transient domain does not survive its host. Returns: as queue_instance(). */
 static bool
 define_again(MskHostReading *reading, const MskPlacement *placement, bool *ret_is_defined)
 {
     g_auto(MskGuestSearch) search = msk_reading_search(reading, placement);
     MskServerRef ref = {.uuid = placement->uuid, .host = reading->host->name};
-    g_autoptr(GPtrArray) down = NULL;
     g_autoptr(GError) error = NULL;
 
-    if (!MSK_READING_STORE(reading, msk_store_down_list, NULL, &down)) {
-        return false;
-    }
     /* Otherwise it was migrated before the host died, and the inventory follows it. */
-    *ret_is_defined = search.runs == NULL && !was_lost_elsewhere(&search, down, ref.uuid);
+    *ret_is_defined = search.runs == NULL;
     if (!*ret_is_defined ||
         msk_reading_clean_up(reading, MSK_ACT_DEFINE, ref.uuid, placement->definition, &error)) {
         return true;

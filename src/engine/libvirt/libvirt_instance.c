@@ -114,25 +114,6 @@ compare_with_placement(const Check *self, MskObserved failure)
     return is_home ? failure : observe_arrival(self, placement, failure);
 }
 
-/* A host that has only just died delays the search by its time-out, and the owner can act
- * meanwhile.
- */
-static bool
-is_unchanged(const Check *self)
-{
-    MskComputeCall call = msk_recovery_read(self->recovery);
-    MskServerRef ref = {.uuid = self->server->uuid, .host = self->own->name};
-    GError **error = &self->details->error;
-    g_autoptr(MskServer) now =
-        msk_compute_get_server(self->recovery->context->compute, &call, &ref, error);
-
-    if (now != NULL && (now->vm_state != self->server->vm_state ||
-                        now->stop_reason != self->server->stop_reason)) {
-        (void) not_known_yet(self, "its state has just changed");
-    }
-    return *error == NULL;
-}
-
 /* The end of an outage is stored only with the whole reading, and a quick search would not ask that
  * host until then. */
 static void
@@ -159,7 +140,7 @@ may_have_left_unseen(const Check *self, const MskInstanceQuery *query)
         return false;
     }
     if (placement != NULL && placement->is_presumed) {
-        return self->record->run.state != MSK_RUN_HOST_DOWN;
+        return !msk_ran_until_boot(self->record);
     }
     return self->recovery->incident == MSK_INCIDENT_HOST_BOOTED &&
            (placement == NULL || placement->last_seen != MSK_LAST_SEEN_CRASHED) &&
@@ -210,12 +191,7 @@ confirm(MskRecovery *recovery, const MskInstanceQuery *query, MskObserved failur
     self.search =
         msk_guest_search(recovery->context->compute, NULL, &self.hosts, self.own, self.server->uuid,
                          is_in_doubt ? MSK_SEARCH_THOROUGH : MSK_SEARCH_QUICK);
-    if (msk_now_us() - details->answered_us > MSK_MOVE_POLL_US) {
-        if (!is_unchanged(&self)) {
-            return MSK_OBSERVED_UNKNOWN;
-        }
-        details->answered_us = msk_now_us();
-    }
+    details->answered_us = msk_now_us(); /* a host that has just died delays the search */
     /* The engine forgets a removed host within a minute. */
     if (self.search.runs != NULL && self.search.runs->host->segment_uuid == NULL &&
         self.server->vm_state != MSK_VM_STOPPED) {

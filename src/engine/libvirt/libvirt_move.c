@@ -356,18 +356,6 @@ undefine(const Move *self, const Try *try, const char *host)
     }
 }
 
-/* The instance is defined on @target, and is not started. */
-static MskOutcome
-leave_off(Move *self, Try *try, const MskSighting *target)
-{
-    bool is_undecided = try->should == MSK_SHOULD_UNDECIDED;
-    /* Its domain from an earlier stay may still show a crash, which must not start it. */
-    bool shows_crash = target->server != NULL && target->server->stop_reason == MSK_STOP_FAILURE;
-
-    return succeed(self, try, target->host, is_undecided ? MSK_WISH_UNKNOWN : MSK_WISH_STOPPED,
-                   shows_crash ? MSK_LAST_SEEN_CRASHED : MSK_LAST_SEEN_OFF);
-}
-
 static MskOutcome
 bring_up(Move *self, Try *try, MskTarget *target)
 {
@@ -396,7 +384,9 @@ bring_up(Move *self, Try *try, MskTarget *target)
     bool is_defined = sent == MSK_ACT_SENT;
 
     if (is_defined && try->should != MSK_SHOULD_RUN) {
-        return leave_off(self, try, sighting);
+        return succeed(self, try, sighting->host,
+                       try->should == MSK_SHOULD_UNDECIDED ? MSK_WISH_UNKNOWN : MSK_WISH_STOPPED,
+                       MSK_LAST_SEEN_OFF);
     }
     if (is_defined) {
         sent = act(self, MSK_ACT_START, try, ref.host, &error);

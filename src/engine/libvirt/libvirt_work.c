@@ -3,8 +3,8 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
+#include "engine/libvirt/host_reading.h"
 #include "engine/libvirt/libvirt_survey.h"
-#include "engine/libvirt/run_correction.h"
 #include "engine/settings/time_limits.h"
 
 #define LOG_NAME "masakari.engine.work"
@@ -272,28 +272,6 @@ read_definition(const MskRecoveryContext *context, const MskWorkStep *step, GErr
     return guest != NULL && !guest->saved ? g_strdup(guest->definition) : NULL;
 }
 
-/* A domain from an earlier stay may still show a crash, which must not start the instance.
- * @ret: (out) for the placement. */
-static bool
-settle_old_domain(const MskJob *job, const MskKvmHost *target, const char *uuid, MskLastSeen *ret,
-                  GError **error)
-{
-    const MskServerRef ref = {.uuid = uuid, .host = target->name};
-    const MskRecordScope scope = {.host_uuid = target->uuid, .instance_uuid = uuid};
-    /* If that host does not answer, the definition fails too. */
-    g_autoptr(MskServer) old = msk_compute_get_server(job->context->compute, NULL, &ref, NULL);
-
-    *ret = old != NULL && old->stop_reason == MSK_STOP_FAILURE ? MSK_LAST_SEEN_CRASHED
-                                                               : MSK_LAST_SEEN_OFF;
-    if (msk_records_change(job->context, &job->lease, &scope, msk_outdate_run, NULL, NULL, NULL) ==
-        MSK_STORE_DONE) {
-        return true;
-    }
-    g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                "its record on %s cannot be changed; check the database", target->name);
-    return false;
-}
-
 /* The target gets the definition, then the record follows, and the inventory undefines the source.
  */
 static MskActResult
@@ -317,12 +295,6 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
                     "its old domain on %s is not undefined yet", target->name);
         return MSK_ACT_REFUSED;
     }
-    MskLastSeen last_seen = MSK_LAST_SEEN_OFF;
-
-    if (target != NULL &&
-        !settle_old_domain(claim->job, target, step->instance_uuid, &last_seen, error)) {
-        return MSK_ACT_REFUSED;
-    }
     g_autofree char *definition = read_definition(context, step, error);
     const MskAct act = {.kind = MSK_ACT_DEFINE,
                         .instance_uuid = step->instance_uuid,
@@ -342,7 +314,6 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
     /* A host that lacks a disk keeps the definition, and has to be cleaned. What is not stored
      * leaves the instance on its source, where the caller finds it. */
     moved->wish = MSK_WISH_STOPPED;
-    moved->last_seen = last_seen;
     MskStoreResult stored =
         result == MSK_ACT_SENT
             ? msk_store_placements_change(context->store, lease, &change, 1, &outage)

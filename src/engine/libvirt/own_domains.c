@@ -87,13 +87,6 @@ find_wish(MskHostReading *reading, const MskPlacement *known, const MskServer *s
         msk_reading_state(reading, server->uuid) == MSK_VM_ACTIVE) {
         return known->wish;
     }
-    if (known->wish == MSK_WISH_RUNNING && known->is_protected && record != NULL &&
-        record->state == MSK_AT_REST &&
-        msk_guest_should_run(known, record, server) == MSK_SHOULD_UNDECIDED &&
-        !MSK_READING_STORE(reading, msk_store_note_instance, &reading->job->lease,
-                           reading->host->uuid, server->uuid, MSK_NOTICE_UNDECIDED)) {
-        return known->wish;
-    }
     return wish;
 }
 

@@ -16,7 +16,6 @@
 
 typedef struct {
     MskInstanceRecord *record; /* as it was when the crash was first seen */
-    int64_t version;           /* of the placement then */
     MskRecordTime seen_at;
 } Crash;
 
@@ -33,24 +32,6 @@ was_left(const MskInstanceRecord *record)
 {
     return record->need == MSK_NEED_RESTART_AFTER_CRASH && record->run.state == MSK_RUN_CRASHED &&
            record->run.number == record->failed_run;
-}
-
-/* Returns: the version of its placement; -1 unless it lies crashed on this host and is to run. */
-static int64_t
-read_version(MskStore *store, const MskKvmHost *host, const char *uuid)
-{
-    g_auto(MskPlacements) rows = {0};
-    const MskPlacement *placement =
-        msk_store_placements_of_instance(store, uuid, &rows, NULL) == MSK_STORE_DONE
-            ? msk_placements_first(&rows)
-            : NULL;
-
-    return placement != NULL && g_str_equal(placement->host_uuid, host->uuid) &&
-                   placement->target_uuid == NULL && !placement->is_presumed &&
-                   placement->wish == MSK_WISH_RUNNING &&
-                   placement->last_seen == MSK_LAST_SEEN_CRASHED
-               ? placement->version
-               : -1;
 }
 
 /* A host that is missing, or on maintenance, gets no restart now. Returns: (nullable) */
@@ -103,11 +84,9 @@ find_crashes(const MskRecoveryContext *context, GArray *crashes)
             record->is_given_up || was_left(record)) {
             continue;
         }
-        Crash crash = {.version = read_version(context->store, host, row->uuid),
-                       .seen_at = hosts.now};
+        if (needs_restart(context, host, row->uuid, false)) {
+            Crash crash = {g_steal_pointer(&record), hosts.now};
 
-        if (crash.version >= 0 && needs_restart(context, host, row->uuid, false)) {
-            crash.record = g_steal_pointer(&record);
             g_array_append_val(crashes, crash);
         }
     }
@@ -152,7 +131,6 @@ run_job(const MskJob *job)
             .host_uuid = crash->record->host_uuid, .instance_uuid = uuid, .placement_of = uuid};
 
         if (host != NULL && needs_restart(context, host, uuid, true) &&
-            read_version(context->store, host, uuid) == crash->version &&
             msk_records_change(context, &job->lease, &scope, note_crash, crash, NULL, NULL) ==
                 MSK_STORE_DONE) {
             log_warning("Instance %s has crashed on host %s, and no monitor has reported that. It "

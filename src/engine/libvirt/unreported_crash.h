@@ -6,8 +6,8 @@
  * has reported it.
  *
  * A working monitor reports a crash within milliseconds, and knows more than libvirt does. So the
- * crash is only noted if it is still there after a head start, and neither the placement nor the
- * record has changed meanwhile. From there it takes the way of a reported crash, with all checks of
+ * crash is only noted if it is still there after a head start, and its record has not changed
+ * meanwhile. From there it takes the way of a reported crash, with all checks of
  * libvirt_instance.c.
  */
 

@@ -456,12 +456,6 @@ take_turn(Run *self)
         (!self->turn.is_cancelled || msk_work_count_steps(work, MSK_STEP_DONE) > 0)) {
         return finish(self);
     }
-    /* The instance may have left its host just before that fell silent. */
-    if (work->kind == MSK_WORK_STOP && self->turn.action != MSK_WORK_GO_ON &&
-        !self->turn.is_cancelled && pending->len > 0 &&
-        msk_follow_stop(&self->claim, g_ptr_array_index(pending, 0))) {
-        return msk_job_sleep(self->claim.job, MSK_GATE_POLL_US);
-    }
     if (self->turn.action == MSK_WORK_GIVE_UP) {
         return end_work(self, self->turn.reason);
     }

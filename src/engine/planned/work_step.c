@@ -404,14 +404,3 @@ msk_run_step(const MskWorkClaim *claim, MskWorkStep *step)
     g_free(self.given_up);
     return wait != NULL || step->state != MSK_STEP_PENDING ? wait : g_strdup(step->message);
 }
-
-bool
-msk_follow_stop(const MskWorkClaim *claim, MskWorkStep *step)
-{
-    const Step self = {.claim = claim, .step = step};
-    const MskRecoveryContext *context = claim->job->context;
-    g_auto(MskSeen) seen = {0};
-
-    context->host_backend->work->observe(context, step, &seen);
-    return seen.kind == MSK_SEEN_ELSEWHERE && follow_to(&self, seen.host);
-}

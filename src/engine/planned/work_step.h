@@ -24,10 +24,6 @@ MskStoreResult msk_work_read(const MskWorkClaim *claim, MskHostOverview *ret,
  *  Returns: (transfer full) (nullable) why it is still pending. */
 char *msk_run_step(const MskWorkClaim *claim, MskWorkStep *step);
 
-/** msk_follow_stop: hands an `instance stop` to the host that its instance was migrated to.
- *  Returns: false if there is none. */
-bool msk_follow_stop(const MskWorkClaim *claim, MskWorkStep *step);
-
 /** msk_keep_off: a changer that stores an operator's stop as the wish. Whatever ends the last run,
  *  and whenever that is reported, only a later run starts the instance again. */
 bool msk_keep_off(MskRecordChange *change, void *data);

@@ -213,29 +213,18 @@ result_of(bool done)
     return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
-/* What the heir's monitor has said of an instance is newer than the removed host's record of it. */
-static bool
-drop_outdated_records(MskDb *db, const char *heir, const char *removed, GError **error)
-{
-    g_autoptr(GPtrArray) uuids = msk_rows_read_texts(
-        db, "SELECT instance_uuid FROM masakari_c_instance_records WHERE host_uuid = ?",
-        MSK_DB_ARGS(MSK_DB_T(heir)), error);
-    bool done = uuids != NULL;
-
-    for (unsigned i = 0; done && i < uuids->len; i++) {
-        done = msk_db_run(
-            db, "DELETE FROM masakari_c_instance_records WHERE host_uuid = ? AND instance_uuid = ?",
-            MSK_DB_ARGS(MSK_DB_T(removed), MSK_DB_T(g_ptr_array_index(uuids, i))), NULL, error);
-    }
-    return done;
-}
-
 /* `db purge` may have removed the records of instances that waited for their start. Without the
  * time of its uptime, the next reading of the heir looks for such instances again. */
 static bool
 inherit(MskDb *db, const char *heir, const char *removed, GError **error)
 {
     static const char *const transfers[] = {
+        /* What the heir's monitor has said of an instance is newer. MySQL needs the derived table.
+         */
+        ("DELETE FROM masakari_c_instance_records WHERE instance_uuid IN (SELECT instance_uuid "
+         "FROM "
+         "(SELECT DISTINCT instance_uuid FROM masakari_c_instance_records WHERE host_uuid = ?) h) "
+         "AND host_uuid = ?"),
         "UPDATE masakari_c_instance_records SET host_uuid = ? WHERE host_uuid = ?",
         "UPDATE masakari_c_placements SET host_uuid = ?, version = version + 1 WHERE host_uuid = ?",
         ("UPDATE masakari_c_placements SET target_uuid = ?, version = version + 1 WHERE "
@@ -251,9 +240,6 @@ inherit(MskDb *db, const char *heir, const char *removed, GError **error)
          "masakari_c_tombstones.host_uuid) OR host_uuid = ?"),
     };
 
-    if (!drop_outdated_records(db, heir, removed, error)) {
-        return false;
-    }
     for (size_t i = 0; i < G_N_ELEMENTS(transfers); i++) {
         if (!msk_db_run(db, transfers[i], MSK_DB_ARGS(MSK_DB_T(heir), MSK_DB_T(removed)), NULL,
                         error)) {
