@@ -222,7 +222,7 @@ def test_an_impaired_guest_is_restarted_once(calm):
     # A report of the life before tells nothing about this one.
     ended = calm.end(calm.report(uuid, "QEMU_GUEST_AGENT_ERROR",
                                  age=time.monotonic() - began + 5))
-    assert "as it is running" in story(ended)[0][3][0][1]
+    assert "Skipping recovery" in story(ended)[0][3][0][1]
     assert calm.host.qemu_pid("impaired") == restarted
 
 
