@@ -96,7 +96,7 @@ MskStoreResult
 msk_store_wish_answered(MskStore *self, const MskClaimRef *ref, const char *instance_uuid,
                         const char *request_id, GError **error)
 {
-    return msk_store_write_lazily(self, write_answer,
-                           &(Work){.uuid = instance_uuid, .ref = ref, .request_id = request_id},
-                           error);
+    return msk_store_write_lazily(
+        self, write_answer, &(Work){.uuid = instance_uuid, .ref = ref, .request_id = request_id},
+        error);
 }

@@ -14,7 +14,8 @@ def report_runs(site, host, runs):
     """`runs`: {instance: (number, state, seconds ago)}"""
     check_in(site.services, host, runs=[
         {"uuid": guest, "number": number, "state": state, "domain_id": number,
-         "at_us": int((time.time() - ago_s) * 1e6)} for guest, (number, state, ago_s) in runs.items()])
+         "at_us": int((time.time() - ago_s) * 1e6)}
+        for guest, (number, state, ago_s) in runs.items()])
 
 
 def report_power_off(site, guest, run, ago_s):
