@@ -3,9 +3,11 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
+#include "engine/libvirt/guest_facts.h"
 #include "engine/libvirt/host_reading.h"
 #include "engine/libvirt/libvirt_survey.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.work"
 #include "base/log.h"
@@ -280,11 +282,17 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
 {
     const MskRecoveryContext *context = claim->job->context;
     const MskKvmHost *target = msk_kvm_hosts_find_name(&known->hosts, step->target);
+    g_autoptr(MskInstanceRecord) record = NULL;
 
+    if (msk_store_instance_record(context->store, known->home->uuid, step->instance_uuid, &record,
+                                  error) != MSK_STORE_DONE) {
+        return MSK_ACT_REFUSED;
+    }
     /* On its new host it would pass for stopped by its owner. */
-    if (known->placement->wish == MSK_WISH_RUNNING) {
+    if (known->placement->wish != MSK_WISH_STOPPED &&
+        msk_guest_should_run(known->placement, record, NULL) != MSK_SHOULD_STAY_OFF) {
         g_set_error_literal(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                            "it has crashed, and is to run; start it first, or run "
+                            "it has crashed, or is undecided; start it first, or run "
                             "'masakari-manage instance stop'");
         return MSK_ACT_FAILED;
     }

@@ -188,7 +188,7 @@ def test_an_old_api_gets_storage_reports_until_it_is_upgraded(it):
     report = wait_until(lambda: it.check_ins("storage_report"), 60, "a storage report")[0]
     assert (report["hostname"], report["storages"][0]["name"]) == ("h1", f"dir:{it.dir}")
     (it.dir / "check-in-mode").unlink()
-    it.wait_log("the API accepts this monitor's check-ins again")
+    it.wait_log("checked in for host h1")
     assert it.check_ins()[-1]["storages"][0]["name"] == f"dir:{it.dir}"
 
 
