@@ -59,6 +59,7 @@ static struct {
 static unsigned n_faults = 1;
 static bool runs_full_length;
 static bool is_brief;
+static unsigned n_run;
 
 /* ---- what happens ------------------------------------------------------------------------ */
 
@@ -1251,6 +1252,7 @@ run_scenario(const void *data)
     SimOutput output = is_brief ? SIM_SHOW_VERDICT : SIM_SHOW_LOG_OF_FAILURE;
 
     trouble = (SimTrouble){0};
+    n_run++;
     sim_set_label(scenario->name);
     if (!sim_run_alone(simulate, scenario, g_test_verbose() ? SIM_SHOW_LOG : output, &n_calls)) {
         g_test_fail();
@@ -1363,5 +1365,9 @@ main(int argc, char **argv)
 
     sim_print_exemptions(false);
     sim_print_grades();
+    if (n_run == 0) {
+        g_printerr("no scenario was run; name a file with -p, or a folder with -r\n");
+        return 1;
+    }
     return status;
 }
