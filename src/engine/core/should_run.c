@@ -1,17 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /*
- * Whether an instance should run follows from three facts, in this order:
+ * Whether an instance should run. The function is asked about an instance that is off or has
+ * failed, or whose host is dead. Whether it is selected for recovery is decided elsewhere, and so
+ * is when: a maintenance or a pause only delays what this file decides.
  *
- * 1. The owner's wish. An instance that was stopped or deleted through Nova stays so. On plain KVM
- *    hosts the wish is a stop on the host where the instance is placed, or `instance stop`.
- * 2. The operator's give-up, which lasts until the instance is started again.
- * 3. How its last run has ended. A run is one life of a QEMU process, so a hard reboot, a start and
- *    a live migration each begin a new one, and what happened to earlier runs does not count. A
- *    reboot inside the guest is the same run.
+ * The first of these that applies is the answer:
  *
- * The function is asked only about an instance that is off or has failed, or whose host is dead.
- * Whether it is selected for recovery, and when it gets its turn, is decided elsewhere.
+ * 1. Its owner has stopped or deleted it: it stays off. With Nova that is a user's action in the
+ *    action log, and never one of the engine or of nova-compute. On plain KVM hosts it is a stop on
+ *    the host where the instance is placed, or `instance stop`.
+ * 2. An operator has given it up, and nobody has started it since: it stays off.
+ * 3. The engine has stopped it to restart it, or Nova for a reboot that has failed: it should run.
+ * 4. Its last run has ended in good order, other than by a shutdown of its host: it stays off.
+ * 5. Nobody knows how its last run has ended: it is undecided.
+ * 6. It has failed, or was running when its host died: it should run.
+ * 7. Otherwise it was off before, and stays off.
+ *
+ * A run is one life of a QEMU process, so a hard reboot, a start and a live migration each begin a
+ * new one, and what happened to earlier runs does not count. A reboot inside the guest is the same
+ * run. The monitor reports each start and end within a second.
  */
 
 #include "engine/core/should_run.h"
@@ -19,8 +27,9 @@
 #include "engine/settings/time_limits.h"
 
 /* A monitor that is dead, cut off or too old does not report a start, and its last run is then out
- * of date. This is the only comparison of a monitor's clock with Nova's. If the two times are too
- * close to tell, Nova's record decides. */
+ * of date. This is the only comparison of a monitor's clock with Nova's. If the two times are
+ * within 5 s, as in a hard reboot, the start is the later one if Nova shows the instance running.
+ */
 static bool
 was_started_unreported(const MskRun *run, const MskBackendFacts *facts)
 {
@@ -31,11 +40,14 @@ was_started_unreported(const MskRun *run, const MskBackendFacts *facts)
     if (run->number == 0 && is_shown_running) {
         return true;
     }
-    return facts->started_at.wall_us > MAX(run->changed_at.wall_us + margin_us, 0);
+    return facts->started_at.wall_us != 0 &&
+           facts->started_at.wall_us > run->changed_at.wall_us + margin_us;
 }
 
+/* Returns: the state of the last run, by libvirt if that knows how it has ended, and otherwise by
+ * the monitor. Nova never knows: its SHUTOFF is the same after a crash and after a power-off. */
 static MskRunState
-find_last_end(const MskInstanceRecord *record, const MskBackendFacts *facts)
+find_last_state(const MskInstanceRecord *record, const MskBackendFacts *facts)
 {
     MskRunState reported =
         was_started_unreported(&record->run, facts) ? MSK_RUN_UNKNOWN : record->run.state;
@@ -49,7 +61,7 @@ find_last_end(const MskInstanceRecord *record, const MskBackendFacts *facts)
 }
 
 /* A restart stops the instance first. A stop request that got no answer may still be on its way,
- * and can end a later run. */
+ * so until this recovery ends, it may also be what has stopped a later run. */
 static bool
 was_stopped_by_engine(const MskInstanceRecord *record)
 {
@@ -58,7 +70,8 @@ was_stopped_by_engine(const MskInstanceRecord *record)
             record->restart.stopped_run == record->run.number);
 }
 
-/* With numbered runs, the record itself drops a give-up when the next run is reported. */
+/* A give-up covers an instance that was off or on a dead host. The next numbered run removes it
+ * from the record; without numbers, only Nova's action log shows a start after it. */
 static bool
 is_given_up(const MskInstanceRecord *record, const MskBackendFacts *facts)
 {
@@ -83,13 +96,13 @@ msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
     if (is_given_up(record, facts)) {
         return (MskShouldRun){MSK_SHOULD_STAY_OFF, "an operator has given it up"};
     }
-    /* The engine leaves an undecided instance off when it evacuates it, which decides nothing. */
+    /* The engine also stops an undecided instance after its evacuation, which decides nothing. */
     if (facts->is_interrupted) {
         return record->state == MSK_DOWN_UNDECIDED
                    ? undecided
                    : (MskShouldRun){MSK_SHOULD_RUN, "Nova has stopped it without its owner's wish"};
     }
-    MskRunState end = find_last_end(record, facts);
+    MskRunState end = find_last_state(record, facts);
 
     if (end == MSK_RUN_STOPPED && was_stopped_by_engine(record)) {
         return (MskShouldRun){MSK_SHOULD_RUN, "the engine has stopped it to restart it"};
@@ -99,16 +112,20 @@ msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
     if (end == MSK_RUN_STOPPED) {
         return (MskShouldRun){MSK_SHOULD_STAY_OFF, "it was stopped on purpose"};
     }
-    /* It ended while its monitor was not running, and libvirtd has been restarted since. */
+    /* It ended while its monitor was not running, and libvirtd has been restarted since. It stays
+     * undecided for as long as it is off. */
     if (end == MSK_RUN_VANISHED ||
         (record->state == MSK_DOWN_UNDECIDED && facts->shown == MSK_RUN_UNKNOWN)) {
         return undecided;
     }
-    if (record->state != MSK_AT_REST || facts->shown == MSK_RUN_CRASHED) {
+    bool has_open_failure = record->state != MSK_AT_REST;
+
+    if (has_open_failure || facts->shown == MSK_RUN_CRASHED) {
         return (MskShouldRun){MSK_SHOULD_RUN, "it has failed, and nobody has stopped it since"};
     }
-    /* Nova may have found it off after a short return of its host, before the monitor could report
-     * the boot. A failure that the engine has dealt with is not taken up again. */
+    /* Nova can show it off although it should run: its host boots, nova-compute finds it off, and
+     * the host dies again before the notification of the boot is sent. But a failure that the
+     * engine has noted and left alone, such as the crash of an unselected instance, stays so. */
     bool has_new_failure = (end == MSK_RUN_CRASHED || end == MSK_RUN_HOST_DOWN) &&
                            record->run.number > record->failed_run;
     bool was_running = end == MSK_RUN_RUNNING && record->run.number != 0;
@@ -119,8 +136,9 @@ msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
     return (MskShouldRun){MSK_SHOULD_STAY_OFF, "it was off before"};
 }
 
-/* Storing a stop also ends the last run as stopped or outdated, so any other run is a later one.
- * And the stop that the inventory has seen may have been the host's, or the engine's own. */
+/* On plain KVM hosts the engine stores a stop when it reads libvirt, and libvirt does not say who
+ * has asked for it. That stop is void if the monitor has reported another run since, or if the
+ * host's shutdown or the engine's own restart has caused it. */
 MskWish
 msk_placed_wish(MskWish stored, const MskInstanceRecord *record)
 {
@@ -136,6 +154,7 @@ msk_placed_wish(MskWish stored, const MskInstanceRecord *record)
     return has_run_since || is_not_owners ? MSK_WISH_UNKNOWN : stored;
 }
 
+/* Empty facts say that it is off, and that nothing is known of its owner's wish. */
 bool
 msk_awaits_start(const MskInstanceRecord *record)
 {
@@ -143,6 +162,8 @@ msk_awaits_start(const MskInstanceRecord *record)
            msk_should_run(record, &(MskBackendFacts){0}).verdict == MSK_SHOULD_RUN;
 }
 
+/* A guest that hangs or has panicked still has its process. If that crashes, the hang is over, and
+ * the crash is a failure of its own. */
 bool
 msk_is_failed_run_last(const MskInstanceRecord *record)
 {

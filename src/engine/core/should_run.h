@@ -13,7 +13,7 @@
 typedef struct {
     MskWish wish;
     /* RUNNING: it was running when they last saw it; its host may have died since. CRASHED or
-     * STOPPED: libvirt knows how it has ended. UNKNOWN: it is off, and they do not say why. */
+     * STOPPED: libvirt knows how it has ended. UNKNOWN: it is off, which is all that Nova says. */
     MskRunState shown;
     /* When Nova last gave it a new QEMU process, by Nova's action log; 0 without Nova. */
     MskWallTime started_at;

@@ -408,6 +408,28 @@ store_ending(MskRecordChange *change, void *data)
     return true;
 }
 
+/* A flow without the tasks that evacuate leaves that to the operator's programs. What they have not
+ * moved gets a record, so that it is shown as down. */
+static void
+note_unmoved(const MskEvacuation *self)
+{
+    MskRecovery *recovery = self->recovery;
+    MskComputeCall call = msk_recovery_read(recovery);
+    g_autoptr(GPtrArray) instances =
+        recovery->context->host_backend->instances(recovery->context, &call, self->host, NULL);
+
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+
+        if (instance->should_run &&
+            (instance->is_marked || self->settings.evacuate_all_instances)) {
+            (void) MSK_RECOVERY_STORE(recovery, msk_store_note_instance, &recovery->ref,
+                                      recovery->host->uuid, instance->uuid,
+                                      MSK_NOTICE_LEFT_BEHIND); /* the next write fails too */
+        }
+    }
+}
+
 static void
 end_evacuated(MskEvacuation *self)
 {
@@ -421,6 +443,9 @@ end_evacuated(MskEvacuation *self)
                          : has_moves ? "every instance was evacuated"
                                      : "no instance had to be evacuated";
 
+    if (!evacuates) {
+        note_unmoved(self);
+    }
     /* The host is empty whether or not the last hooks succeed. */
     if (msk_recovery_change(self->recovery, store_ending,
                             &(Ending){MSK_INPUT_EVACUATED, reason, self->recovery->has_open_moves},
