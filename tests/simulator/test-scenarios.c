@@ -900,9 +900,6 @@ read_line(char **words)
     const char *word = words[0];
     unsigned number = words[1] != NULL ? (unsigned) strtoul(words[1], NULL, 10) : 0;
 
-    if (strcmp(word, "check-ins") == 0 || (strcmp(word, "monitors") == 0 && words[1] == NULL)) {
-        return; /* both are the default */
-    }
     if (strcmp(word, "libvirt") == 0) {
         cloud.is_libvirt = true;
         cloud.call_us = SECOND / 1000;
