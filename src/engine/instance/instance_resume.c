@@ -5,7 +5,7 @@
 
 /* Returns: false when the recovery was stopped. */
 static bool
-request(MskAttempt *self, bool paused, bool *ret_accepted)
+request(MskAttempt *self, bool paused)
 {
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
@@ -15,7 +15,6 @@ request(MskAttempt *self, bool paused, bool *ret_accepted)
     MskActResult result =
         msk_attempt_act(self, paused ? MSK_ACT_PAUSE : MSK_ACT_UNPAUSE, paused, &call, &error);
 
-    *ret_accepted = result == MSK_ACT_SENT;
     if (result == MSK_ACT_STOPPED) {
         return false;
     }
@@ -72,67 +71,27 @@ give_up(MskAttempt *self)
                                               : "it is still paused; check its storage."));
 }
 
-bool
-msk_is_paused_by_storage(MskRecovery *recovery, const MskInstanceBackend *backend)
-{
-    g_auto(MskAttempt)
-        self = {.recovery = recovery, .backend = backend, .uuid = recovery->triage.instance_uuid};
-
-    /* A task that is stuck needs the restart. */
-    if (!msk_attempt_read_record(&self) || self.server == NULL || self.server->task_state != NULL) {
-        return false;
-    }
-    /* Another engine has begun the resume, which takes a pause with Nova. */
-    bool is_own_pause = self.server->vm_state == MSK_VM_PAUSED &&
-                        recovery->instance->restart.own_stop != MSK_OWN_STOP_NONE;
-
-    if (!is_own_pause && !msk_server_is_paused_by_qemu(self.server)) {
-        return false;
-    }
-    if (self.server->vm_state == MSK_VM_ERROR) {
-        return backend->resume_step(recovery, self.server, &self.observation) == MSK_RESUME_UNPAUSE;
-    }
-    /* Nova's power state may be that of the process that has failed, and not of a later one. */
-    const MskInstanceQuery query = {
-        .server = self.server, .record = recovery->instance, .stopped_by_recovery = is_own_pause};
-    MskObserved observed = backend->observe(recovery, &query, &self.observation);
-    bool has_ended = recovery->instance->run.state == MSK_RUN_CRASHED ||
-                     recovery->instance->run.state == MSK_RUN_STOPPED;
-
-    /* If the hypervisor does not answer, the resume waits for it. */
-    return (observed == MSK_OBSERVED_OFF || observed == MSK_OBSERVED_UNKNOWN) &&
-           !self.observation.is_elsewhere && !has_ended;
-}
-
-bool
+void
 msk_resume_instance(MskRecovery *recovery, const MskInstanceBackend *backend)
 {
     g_auto(MskAttempt)
         self = {.recovery = recovery, .backend = backend, .uuid = recovery->triage.instance_uuid};
     bool goes_on = msk_attempt_begin(&self);
-    bool was_accepted = false;
 
     msk_attempt_start_clock(&self, recovery->context->settings->wait_period_after_power_on_us);
     while (goes_on) {
         MskResumeStep step = next_step(&self);
 
-        /* Nova has accepted a pause, and nova-compute has found no process for it. */
-        bool is_off = step == MSK_RESUME_NOT_PAUSED || (step == MSK_RESUME_PAUSE && was_accepted);
-
-        if (is_off && !self.was_resumed && recovery->instance->need != MSK_NEED_RESUME) {
-            return false;
-        }
         if (step == MSK_RESUME_DONE || step == MSK_RESUME_NOT_PAUSED) {
             finish(&self, step);
-            return true;
+            return;
         }
         if (msk_attempt_is_late(&self)) {
             give_up(&self);
-            return true;
+            return;
         }
         goes_on = step == MSK_RESUME_WAIT
                       ? msk_attempt_back_off(&self, self.observation.retry_after_s)
-                      : request(&self, step == MSK_RESUME_PAUSE, &was_accepted);
+                      : request(&self, step == MSK_RESUME_PAUSE);
     }
-    return true;
 }

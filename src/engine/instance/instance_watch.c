@@ -116,8 +116,6 @@ apply_update(MskRecordChange *change, void *data)
     } else if (update->step.action == MSK_INSTANCE_CLOSE) {
         change->outage_end = update->step.end;
         close_record(change, update->step.reason);
-    } else if (update->step.action == MSK_INSTANCE_ONLY_RESUME) {
-        record->need = MSK_NEED_RESUME;
     } else if (update->step.action == MSK_INSTANCE_EVACUATE) {
         msk_attempts_begin_anew(&record->attempts); /* from now on it is that recovery's */
         return msk_host_recover_again(change,
@@ -166,7 +164,7 @@ take_step(MskInstanceWatch *self, MskInstanceRecord *record)
     if (next.action == MSK_INSTANCE_QUEUE && may_get_turn) {
         g_ptr_array_add(self->queue, record);
     } else if (next.action == MSK_INSTANCE_CLOSE || next.action == MSK_INSTANCE_FOLLOW ||
-               next.action == MSK_INSTANCE_EVACUATE || next.action == MSK_INSTANCE_ONLY_RESUME ||
+               next.action == MSK_INSTANCE_EVACUATE ||
                (next.action == MSK_INSTANCE_TAKE_TURN && may_get_turn)) {
         (void) store(self, record, next); /* or the next job does it */
     } else if (next.action == MSK_INSTANCE_WAIT && next.reason != NULL && may_get_turn &&

@@ -116,20 +116,12 @@ msk_work_on_instance(MskRecovery *recovery)
     recovery->is_attempt = true;
     const MskInstanceBackend *backend = recovery->context->instance_backend;
     const MskInstanceRecord *own = recovery->instance;
-    /* After a failure that has ended its process, the owner may have started a later one, which
-     * the storage has paused. That takes time, so a prompt restart does not check for it. */
-    bool has_process_ended =
-        own->need > MSK_NEED_RESTART_AFTER_HANG && !msk_is_failed_run_last(own);
-    bool has_waited = own->turn_at.us == own->since.us || own->attempts.n_failed > 0;
-    bool is_untouched = own->attempts.n_failed == 0 || own->restart.own_stop == MSK_OWN_STOP_NONE;
     /* A process can end during a storage outage without a notification. */
     bool has_died = own->run.state == MSK_RUN_CRASHED || own->run.state == MSK_RUN_VANISHED;
-    bool is_paused = own->need == MSK_NEED_RESUME
-                         ? !has_died
-                         : has_process_ended && has_waited && is_untouched &&
-                               msk_is_paused_by_storage(recovery, backend);
 
-    if (!is_paused || !msk_resume_instance(recovery, backend)) {
+    if (own->need == MSK_NEED_RESUME && !has_died) {
+        msk_resume_instance(recovery, backend);
+    } else {
         msk_recover_instance(recovery, backend);
     }
 }

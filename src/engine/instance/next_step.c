@@ -22,23 +22,6 @@ drop(const char *reason)
                              .end = {.result = MSK_OUTAGE_DROPPED, .reason = reason}};
 }
 
-/* The options do not let it be restarted. But its owner may have started it during a storage
- * outage, and what the storage has paused is resumed whatever the options say. */
-static MskInstanceStep
-decline(const MskInstanceFacts *facts, const char *reason)
-{
-    if (facts->stall == MSK_STALL_NONE || facts->record->state == MSK_DOWN_HOST_STOPPING ||
-        msk_host_state_is_failed(facts->host->state)) {
-        return step(MSK_INSTANCE_CLOSE, reason);
-    }
-    if (facts->stall == MSK_STALL_UNKNOWN) {
-        return step(MSK_INSTANCE_WAIT, "its state cannot be read");
-    }
-    return step(facts->stall == MSK_STALL_PAUSED ? MSK_INSTANCE_ONLY_RESUME
-                                                 : MSK_INSTANCE_NEEDS_STALL,
-                NULL);
-}
-
 /* ---- whether it is still wanted ---------------------------------------------------------- */
 
 /* An evacuation passes over an instance that was given up, or moves it and leaves it off. An
@@ -162,18 +145,18 @@ step_by_whereabouts(const MskInstanceFacts *facts)
             bool is_told = is_by_options && facts->where == MSK_WHERE_NOT_MARKED &&
                            !facts->settings->evacuate_all_instances;
 
-            return decline(facts, is_told ? NOT_MARKED : NULL);
+            return step(MSK_INSTANCE_CLOSE, is_told ? NOT_MARKED : NULL);
         }
         break;
     case MSK_WHERE_LISTED:
         if (record->state == MSK_DOWN_WAITING && record->need == MSK_NEED_RESTART_AFTER_CRASH &&
             !facts->instance->is_restarted && record->restart.own_stop == MSK_OWN_STOP_NONE) {
-            return decline(facts, "it is not marked, and [instance_failure] "
-                                  "process_all_instances is false");
+            return step(MSK_INSTANCE_CLOSE, "it is not marked, and [instance_failure] "
+                                            "process_all_instances is false");
         }
         if (is_by_options && !facts->instance->is_marked &&
             !facts->settings->evacuate_all_instances) {
-            return decline(facts, NOT_MARKED);
+            return step(MSK_INSTANCE_CLOSE, NOT_MARKED);
         }
         if (is_retried_after_evacuation(facts) &&
             (facts->instance->is_marked || facts->settings->evacuate_all_instances)) {
@@ -207,13 +190,6 @@ step_waiting(const MskInstanceFacts *facts)
                                 .instance = record};
     MskRuling ruling = msk_rule(&act);
 
-    /* What defers a start does not defer a resume, and its owner may have started it by hand. */
-    if (ruling.kind == MSK_DEFERRED && facts->where == MSK_WHERE_LISTED &&
-        (facts->stall == MSK_STALL_NOT_ASKED || facts->stall == MSK_STALL_PAUSED)) {
-        return step(facts->stall == MSK_STALL_PAUSED ? MSK_INSTANCE_ONLY_RESUME
-                                                     : MSK_INSTANCE_NEEDS_STALL,
-                    NULL);
-    }
     if (ruling.kind != MSK_ALLOWED && !record->has_left) {
         /* The reason that its evacuation has left says more. */
         bool is_explained = facts->host->state == MSK_HOST_EVACUATING && record->reason != NULL &&
@@ -222,7 +198,7 @@ step_waiting(const MskInstanceFacts *facts)
         return step(MSK_INSTANCE_WAIT, is_explained ? NULL : ruling.reason);
     }
     if (record->need == MSK_NEED_START_AFTER_BOOT && !facts->settings->restart_after_boot) {
-        return decline(facts, "[host_failure] restart_after_boot is false");
+        return step(MSK_INSTANCE_CLOSE, "[host_failure] restart_after_boot is false");
     }
     if (is_of_host && facts->host->has_open_moves && !facts->host->wish.is_cancelled &&
         facts->instance != NULL && facts->instance->is_leaving) {

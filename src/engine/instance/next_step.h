@@ -31,9 +31,6 @@ typedef enum {
 
 typedef enum { MSK_HOST_NOT_ASKED, MSK_HOST_SILENT, MSK_HOST_ANSWERS } MskHostAnswer;
 
-/* Whether an I/O error has paused the instance on its host. */
-typedef enum { MSK_STALL_NOT_ASKED, MSK_STALL_UNKNOWN, MSK_STALL_NONE, MSK_STALL_PAUSED } MskStall;
-
 typedef struct {
     const MskInstanceRecord *record;
     const MskHostRecord *host;
@@ -46,22 +43,19 @@ typedef struct {
     MskWhereabouts where;
     const MskInstance *instance; /* (nullable) */
     MskHostAnswer host_answer;   /* since the instance began to wait */
-    MskStall stall;
 } MskInstanceFacts;
 
 typedef enum {
     MSK_INSTANCE_REST,
-    MSK_INSTANCE_WAIT,        /* with a reason, or for the one that the record has */
-    MSK_INSTANCE_NEEDS_LIST,  /* ask again with the whereabouts */
-    MSK_INSTANCE_NEEDS_SIGN,  /* ask again with the host's answer */
-    MSK_INSTANCE_NEEDS_STALL, /* ask again with that fact */
-    MSK_INSTANCE_ONLY_RESUME, /* that is all it needs from now on */
-    MSK_INSTANCE_CLOSE,       /* with a reason if it stays down */
-    MSK_INSTANCE_FOLLOW,      /* note that it has left its host; it is recovered where it is */
-    MSK_INSTANCE_EVACUATE,    /* its host, which was evacuated, is recovered once more */
-    MSK_INSTANCE_QUEUE,       /* it gets its turn by priority, among those of its host */
-    MSK_INSTANCE_TAKE_TURN,   /* at once */
-    MSK_INSTANCE_RECOVER,     /* an attempt of instance_work.h */
+    MSK_INSTANCE_WAIT,       /* with a reason, or for the one that the record has */
+    MSK_INSTANCE_NEEDS_LIST, /* ask again with the whereabouts */
+    MSK_INSTANCE_NEEDS_SIGN, /* ask again with the host's answer */
+    MSK_INSTANCE_CLOSE,      /* with a reason if it stays down */
+    MSK_INSTANCE_FOLLOW,     /* note that it has left its host; it is recovered where it is */
+    MSK_INSTANCE_EVACUATE,   /* its host, which was evacuated, is recovered once more */
+    MSK_INSTANCE_QUEUE,      /* it gets its turn by priority, among those of its host */
+    MSK_INSTANCE_TAKE_TURN,  /* at once */
+    MSK_INSTANCE_RECOVER,    /* an attempt of instance_work.h */
 } MskInstanceAction;
 
 typedef struct {

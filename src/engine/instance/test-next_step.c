@@ -87,7 +87,6 @@ ask(Case one)
                             .now = {NOW},
                             .placement = placement_of(flags),
                             .where = one.where,
-                            .stall = MSK_STALL_NONE,
                             .instance = is_listed ? &instance : NULL,
                             .host_answer = flags & HOST_NOT_ASKED ? MSK_HOST_NOT_ASKED : answer});
 }

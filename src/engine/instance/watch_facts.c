@@ -230,24 +230,6 @@ ask_host(MskInstanceWatch *self, const MskInstanceRecord *record)
                : MSK_HOST_SILENT;
 }
 
-static MskStall
-read_stall(const MskInstanceWatch *self, const MskInstanceRecord *record)
-{
-    const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
-    g_autoptr(GError) error = NULL;
-    g_autoptr(MskServer) server =
-        msk_compute_get_server(self->job->context->compute, NULL, &ref, &error);
-
-    if (g_error_matches(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE)) {
-        return MSK_STALL_UNKNOWN;
-    }
-    if (server == NULL || !msk_server_is_paused_by_qemu(server)) {
-        return MSK_STALL_NONE;
-    }
-    /* Nova's record can still show the process from before the boot. */
-    return record->run.state == MSK_RUN_HOST_DOWN ? MSK_STALL_NONE : MSK_STALL_PAUSED;
-}
-
 static bool
 read_placement(const MskInstanceWatch *self, const MskInstanceRecord *record, MskPlacementView *ret)
 {
@@ -294,8 +276,6 @@ msk_watch_next_step(MskInstanceWatch *self, const MskInstanceRecord *record)
         needs_list = next.action == MSK_INSTANCE_NEEDS_LIST && !self->subject->checks_departures;
         if (next.action == MSK_INSTANCE_NEEDS_SIGN && !self->subject->checks_departures) {
             facts.host_answer = ask_host(self, record);
-        } else if (next.action == MSK_INSTANCE_NEEDS_STALL) {
-            facts.stall = read_stall(self, record);
         } else if (!needs_list) {
             return next;
         }
