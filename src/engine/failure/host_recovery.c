@@ -144,9 +144,6 @@ store_fate(MskRecordChange *change, void *data)
     if (msk_is_given_up_since(record, change->host->evidence.missing_since)) {
         return false; /* an earlier give-up was of another failure */
     }
-    if (msk_is_later(record->started_at, change->host->evacuating_at)) {
-        return false; /* it has been started on its own host since the move failed */
-    }
     if (!msk_down_was_lost_with_host(record) || record->state == MSK_DOWN_HOST_STOPPING) {
         msk_note_from_engine(record, MSK_NOTICE_LEFT_BEHIND, fate->failed_at, change->now);
     }

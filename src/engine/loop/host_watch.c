@@ -224,38 +224,13 @@ check_empty(const Watch *self)
 
 /* ---- a host whose evacuation has ended --------------------------------------------------- */
 
-/* An instance that awaited its start has been migrated here, and its record is with its old host.
- */
-static bool
-has_arrived_down(const MskJob *job, const MskHostRecord *host, const char *uuid)
-{
-    const MskRecoveryContext *context = job->context;
-    const MskServerRef ref = {.uuid = uuid, .host = host->host->name};
-    g_autoptr(GPtrArray) down = NULL;
-    MskBackendFacts facts = {0};
-    const MskInstanceRecord *record =
-        msk_store_down_list(context->store, NULL, &down, NULL) == MSK_STORE_DONE
-            ? msk_down_find(down, uuid)
-            : NULL;
-
-    if (record == NULL || g_str_equal(record->host_uuid, host->host->uuid)) {
-        return false;
-    }
-    g_autoptr(MskServer) server = msk_compute_get_server(context->compute, NULL, &ref, NULL);
-
-    return server != NULL &&
-           context->instance_backend->read_facts(context, record, server, &facts) &&
-           msk_should_run(record, &facts).verdict == MSK_SHOULD_RUN;
-}
-
 static bool
 needs_evacuation(const MskJob *job, const MskHostSettings *settings, const MskInstance *instance)
 {
     const MskHostRecord *host = job->data;
     g_autoptr(MskInstanceRecord) record = NULL;
-    bool should_run = instance->should_run || has_arrived_down(job, host, instance->uuid);
 
-    if (!should_run || instance->is_leaving || instance->error != MSK_NOT_IN_ERROR ||
+    if (!instance->should_run || instance->is_leaving || instance->error != MSK_NOT_IN_ERROR ||
         instance->obstacle != MSK_REASON_NONE ||
         (!instance->is_marked && !settings->evacuate_all_instances)) {
         return false;
