@@ -69,8 +69,13 @@ msk_correct_run(MskHostReading *reading, MskInstanceRecord *record, const MskSer
         /* A host that shuts down stops its instances in the same way. A monitor that numbers the
          * runs says which it was within a second, unless it is dead or cut off. */
         bool awaits_monitor = record->run.number != 0 && self.state <= MSK_RUN_VANISHED;
+        /* A boot erases the reason, so this stop is of a later run. */
+        bool is_after_boot = record->run.number == 0 && self.state == MSK_RUN_HOST_DOWN &&
+                             server->stop_reason == MSK_STOP_ORDERED;
 
-        self.state = awaits_monitor ? MSK_RUN_VANISHED : MAX(self.state, MSK_RUN_STOPPED);
+        self.state = awaits_monitor  ? MSK_RUN_VANISHED
+                     : is_after_boot ? MSK_RUN_STOPPED
+                                     : MAX(self.state, MSK_RUN_STOPPED);
     }
     /* The host is asked again, because the record is newer than the listing. */
     if ((self.state == record->run.state && !self.ends_give_up) ||
@@ -88,11 +93,8 @@ bool
 msk_outdate_run(MskRecordChange *change, G_GNUC_UNUSED void *data)
 {
     MskInstanceRecord *record = change->instance;
-    /* The recovery of a crash or a hang finds out by itself that the instance has moved. */
-    bool is_restarted = record->state != MSK_AT_REST && !msk_down_was_lost_with_host(record) &&
-                        record->run.state != MSK_RUN_STOPPED;
 
-    if (record->run.state != MSK_RUN_UNKNOWN && !is_restarted) {
+    if (record->run.state != MSK_RUN_UNKNOWN) {
         record->run.state = MSK_RUN_OUTDATED;
         record->since = record->state == MSK_AT_REST ? change->now : record->since;
     }

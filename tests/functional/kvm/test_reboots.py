@@ -107,7 +107,7 @@ def test_an_orderly_shutdown_is_not_the_owners_wish(site, then):
         wait_until(lambda: [one["status"] for one in site.rest.notifications()
                             if one["payload"]["vir_domain_event"] == "HOST_SHUTTING_DOWN"]
                    == ["finished"], 60, "the engine to note the shutdown")
-        site.guest("h1", "seen-later", start=False)  # so the inventory has seen the stop, too
+        site.guest("h1", "seen-later")  # so the inventory has seen the stop, too
         wait_until(lambda: guest_known(site.services, "h1", uuid), 60, "the guest to be wanted")
     site.crash("h1")
     if then == "boots":
