@@ -3,16 +3,13 @@
 
 #include "base/datetime.h"
 #include "base/error.h"
-#include "base/number.h"
 #include "base/vm_events.h"
 #include "fence/proof.h"
 #include "store/records/check_in.h"
 
 #include <jansson.h>
 
-#define VERSION     1
-#define RUN_MARK    ";run="
-#define DOMAIN_MARK ";domain="
+#define VERSION 1
 
 void
 msk_report_free(MskReport *self)
@@ -125,41 +122,11 @@ msk_report_make_plain(MskReport *self)
     return true;
 }
 
-/* Returns: (transfer full) (nullable) */
-static char *
-join_incident_and_run(const MskReport *self)
-{
-    const char *incident = self->incident != NULL ? self->incident : "";
-
-    return self->run > 0 ? g_strdup_printf("%s" RUN_MARK "%" G_GINT64_FORMAT, incident, self->run)
-           : self->domain_id > 0 ? g_strdup_printf("%s" DOMAIN_MARK "%d", incident, self->domain_id)
-                                 : g_strdup(self->incident);
-}
-
-/* Cuts @mark and its number off the incident. Returns: that number, or 0 if there is none. */
-static int64_t
-take_number(MskReport *self, const char *mark, int64_t max)
-{
-    char *at = self->incident != NULL ? g_strrstr(self->incident, mark) : NULL;
-    int64_t number = 0;
-
-    if (at == NULL || !msk_parse_int64(at + strlen(mark), 1, max, &number)) {
-        return 0;
-    }
-    *at = '\0';
-    if (at == self->incident) {
-        g_clear_pointer(&self->incident, g_free);
-    }
-    return number;
-}
-
 char *
 msk_report_to_text(const MskReport *self)
 {
-    g_autofree char *incident = join_incident_and_run(self);
-
     return take_text(json_pack("{s:i, s:s, s:s?, s:b, s:b, s:o}", "version", VERSION, "subject",
-                               self->subject, "incident", incident, "vital", self->vital,
+                               self->subject, "incident", self->incident, "vital", self->vital,
                                "says_down", self->says_down, "notification",
                                notification_of(self)));
 }
@@ -209,8 +176,6 @@ report_of(json_t *object, GError **error)
         .payload = g_strdup(text),
     };
     free(text);
-    self->run = take_number(self, RUN_MARK, G_MAXINT64);
-    self->domain_id = self->run == 0 ? (int) take_number(self, DOMAIN_MARK, G_MAXINT) : 0;
     return self;
 }
 

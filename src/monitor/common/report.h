@@ -8,8 +8,7 @@
  *    "notification": {"type": s, "hostname": s, "generated_time": s, "payload": {…}}}
  *
  * "notification" and what it holds is the body of POST /notifications.
- * Earlier releases reject a file with further keys, and have to send what waits after a downgrade.
- * So the run is appended to "incident", which they only compare: ";run=N" or ";domain=N".
+ * The run is not part of that text; see spool.h.
  * Pure; any thread.
  * Source: upstream masakarimonitors/ha/masakari.py; generated_time as Python's str of a UTC time.
  */

@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/number.h"
 #include "base/task.h"
+#include "store/records/run.h"
 #include "system/pidfd.h"
 
 #define LOG_NAME "masakari.monitor.spool"
@@ -15,6 +16,7 @@
 
 /* Spool files are far smaller than this. */
 #define MAX_FILE_BYTES ((size_t) 64 * 1024)
+#define RUN_SUFFIX     ".run"
 #define SPOOL_REMEDY   "Make the API reachable, and recover that one by hand"
 /* A smaller difference between the clocks is no step. The API recognizes a report that is posted
  * twice by its exact time, so that must not change without need. */
@@ -161,6 +163,35 @@ parse_name(const char *name, uint64_t *ret_number)
     return true;
 }
 
+static bool
+has_run(const MskReport *report)
+{
+    return report->run > 0 || report->domain_id > 0;
+}
+
+/* Without that file, the report is sent without its run. */
+static void
+load_run(const char *report_path, MskReport *report)
+{
+    g_autofree char *path = g_strconcat(report_path, RUN_SUFFIX, NULL);
+    g_autofree char *text = msk_file_read(path, MAX_FILE_BYTES, NULL, NULL);
+    json_auto_t *object = text != NULL ? json_loads(text, 0, NULL) : NULL;
+    MskRun run = msk_run_from_payload(object);
+
+    report->run = run.number;
+    report->domain_id = run.domain_id;
+}
+
+static bool
+is_run_of_a_report(const char *path)
+{
+    g_autofree char *report_path = g_str_has_suffix(path, RUN_SUFFIX)
+                                       ? g_strndup(path, strlen(path) - strlen(RUN_SUFFIX))
+                                       : NULL;
+
+    return report_path != NULL && g_file_test(report_path, G_FILE_TEST_EXISTS);
+}
+
 static MskSpoolEntry *
 append(MskSpool *self, uint64_t number, MskReport *report, size_t size_bytes)
 {
@@ -188,7 +219,7 @@ load_file(MskSpool *self, const char *name)
     MskSpoolEntry *entry;
 
     if (!parse_name(name, &number)) {
-        if (strstr(name, ".json.") != NULL) {
+        if (strstr(name, ".json.") != NULL && !is_run_of_a_report(path)) {
             (void) g_unlink(path); /* left by an interrupted write */
         }
         return;
@@ -208,6 +239,7 @@ load_file(MskSpool *self, const char *name)
         quarantine(self, name, error->message);
         return;
     }
+    load_run(path, report);
     entry = append(self, number, report, length);
     entry->held = true;
     entry->made_mono_us = made_at(self, number);
@@ -342,6 +374,13 @@ msk_spool_add(MskSpool *self, MskReport *report)
     entry->made_mono_us = mono_us;
     path = path_of(self, entry->number);
     msk_disk_put(self->disk, path, g_steal_pointer(&text));
+    if (has_run(report)) {
+        g_autofree char *run_path = g_strconcat(path, RUN_SUFFIX, NULL);
+
+        msk_disk_put(self->disk, run_path,
+                     g_strdup_printf("{\"run\": %" G_GINT64_FORMAT ", \"domain_id\": %d}",
+                                     report->run, report->domain_id));
+    }
     return entry;
 }
 
@@ -351,6 +390,11 @@ msk_spool_remove(MskSpool *self, MskSpoolEntry *entry)
     g_autofree char *path = path_of(self, entry->number);
 
     msk_disk_delete(self->disk, path);
+    if (has_run(entry->report)) {
+        g_autofree char *run_path = g_strconcat(path, RUN_SUFFIX, NULL);
+
+        msk_disk_delete(self->disk, run_path);
+    }
     self->size_bytes -= entry->size_bytes;
     g_assert(g_queue_remove(&self->entries, entry));
     entry_free(entry);

@@ -12,6 +12,10 @@
  *
  *   {"boot_id": s, "first": the lowest number of that boot, "offset": number - msk_now_us()}
  *
+ * For the same reason the run of a report is in <dir>/<number>.json.run, which they delete:
+ *
+ *   {"run": n, "domain_id": n}
+ *
  * A file that is not a valid report is moved to <dir>/quarantine.
  *
  * Threads: the functions belong to the thread that iterates the default GMainContext.
