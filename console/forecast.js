@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Instances, and whether they would come back. These routes query Nova, so they are never polled.
 
-import { SLOW_MS } from "./api.js";
+import { SLOW_MS, asApiError } from "./api.js";
 import { commandButton } from "./dialog.js";
 import { h, redraw } from "./dom.js";
 import { Feed } from "./feed.js";
 import { clock, words } from "./format.js";
 import { hostLink, name, pill, table } from "./widgets.js";
+
+const PATIENCE_MS = 180000;
+const PAUSE_MS = 2000;
 
 /** @type {Record<Instance["outcome"], [Tone, string]>} In the order in which they are listed. */
 const OUTCOMES = { stays: ["failed", "stays down"], uncertain: ["held", "uncertain"],
@@ -22,9 +25,35 @@ export function instanceName(instance) {
     return h("b", { title: instance.uuid }, name(instance.name ?? instance.uuid));
 }
 
-/** @param {string} path @returns {Feed<Forecast>} */
-export function forecastFeed(path) {
-    return new Feed(path, SLOW_MS);
+/** @extends {Feed<Forecast>} */
+export class ForecastFeed extends Feed {
+    /** @param {string} path */
+    constructor(path) {
+        super(path, SLOW_MS);
+    }
+
+    /** The API asks for a repetition while it is busy, or still waits for a large cloud's Nova. */
+    async fetch() {
+        const { hash } = location;
+        const endMs = Date.now() + PATIENCE_MS;
+
+        for (;;) {
+            const startMs = Date.now();
+
+            try {
+                return await super.fetch();
+            } catch (thrown) {
+                const { status } = asApiError(thrown);
+                const hasWaited = status === 503 && Date.now() - startMs > PAUSE_MS;
+                const isWanted = Date.now() < endMs && location.hash === hash;
+
+                if (!isWanted || (status !== 429 && !hasWaited)) {
+                    throw thrown;
+                }
+            }
+            await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+        }
+    }
 }
 
 /** @param {Feed<Forecast>} feed @param {string} label before its first answer */

@@ -17,8 +17,9 @@ const FILTERS = [
 ];
 
 /** @param {Events} answer @returns {Child} */
-export function drawEvents({ events }) {
-    return events.length === 0 ? nothing("No event is on record for this search.")
+export function drawEvents({ events, next_marker: next }) {
+    return events.length === 0 ? nothing(next === null ? "No event is on record for this search."
+        : "Nothing was found so far. The next page searches older events.")
         : h("div.card.events", null, table(["Time", "Host", "Event"], [...events].reverse().map(
             (event) => [time(event.time), event.host !== null && hostLink(event.host),
                         event.text])));

@@ -5,7 +5,7 @@ import { queryText } from "../api.js";
 import { commandButton } from "../dialog.js";
 import { h } from "../dom.js";
 import { Feed, WorkFeed } from "../feed.js";
-import { drawInstances, forecastFeed, instanceName, isExcluded, loadButton } from "../forecast.js";
+import { ForecastFeed, drawInstances, instanceName, isExcluded, loadButton } from "../forecast.js";
 import { count, moment, number, words } from "../format.js";
 import { drawFinding, drawRemedy, repeats } from "../remedies.js";
 import { drawFailure, drawWork, recentWork } from "../timeline.js";
@@ -147,7 +147,7 @@ export function openHost({ name: host = "" }) {
     const monitors = new Feed(`monitors${queryText({ host })}`);
     /** @type {Feed<Events>} */
     const events = new Feed(`events${queryText({ host, limit: 8 })}`);
-    const forecast = forecastFeed(`what-if${queryText({ host, limit: 1000 })}`);
+    const forecast = new ForecastFeed(`what-if${queryText({ host, limit: 1000 })}`);
     /** @type {HostState | undefined} the host's state when the forecast was first shown */
     let stateOfForecast;
     let forecastMs = 0;
@@ -176,7 +176,7 @@ export function openHost({ name: host = "" }) {
                         (failure) => drawFailure(failure, { maxInstances: MAX_INSTANCES }))),
                     fed(planned, (work) => work.map((one) => drawWork(one, MAX_INSTANCES)))),
             drawDown(now),
-            section("Instances and what-if", loadButton(forecast, "Try again"), isOutdated(now)
+            section("Instances and what-if", loadButton(forecast, "Refresh"), isOutdated(now)
                 ? nothing("The host's state has changed. Refresh to list its instances again.")
                 : fed(forecast, (answer) => drawForecast(answer, now, summary))),
             section("Monitors", null, fed(monitors, drawMonitors)),
