@@ -63,11 +63,10 @@ note_failure(MskInstanceRecord *record, MskDownNotice kind, MskWallTime failed_a
     }
     record->need = is_first ? need : MAX(record->need, need);
 
-    /* A shutdown of the host outlasts a storage outage, and an outage outlasts other failures. */
-    if (record->state == MSK_DOWN_HOST_STOPPING
-            ? need == MSK_NEED_RESUME || ends_outage(kind)
-            : record->state == MSK_DOWN_STORAGE_FAILED && state == MSK_DOWN_WAITING &&
-                  !ends_outage(kind)) {
+    /* Only its end ends a storage outage, and that does not end a shutdown of the host. */
+    if (record->state == MSK_DOWN_STORAGE_FAILED
+            ? !ends_outage(kind)
+            : record->state == MSK_DOWN_HOST_STOPPING && ends_outage(kind)) {
         return;
     }
     /* The attempt that is under way finds out at its end whether it has answered this too. */
@@ -143,8 +142,11 @@ static void
 note_run(MskInstanceRecord *record, const MskInstanceNotice *notice, int64_t number)
 {
     MskRun run = {number, notices[notice->kind].run, 0, notice->generated_at};
+    bool is_host_stopping = record->state == MSK_DOWN_HOST_STOPPING ||
+                            (record->state == MSK_DOWN_STORAGE_FAILED &&
+                             msk_down_was_lost_with_host(record) && number == record->failed_run);
 
-    if (run.state == MSK_RUN_STOPPED && record->state == MSK_DOWN_HOST_STOPPING) {
+    if (run.state == MSK_RUN_STOPPED && is_host_stopping) {
         run.state = MSK_RUN_HOST_DOWN;
     }
     /* The end of an outage is also reported for a process that has ended during it. */
