@@ -249,7 +249,8 @@ note_undecided(const MskEvacuation *self, const MskMoveRow *row)
 
     /* A host outside the segments has no records. If the recovery was stopped, the move stays open.
      */
-    if (MSK_RECOVERY_STORE(recovery, msk_store_host_get_by_name, name, &host) == MSK_STORE_DONE) {
+    if (MSK_RECOVERY_STORE(recovery, msk_store_host_get_by_name, name, &host) == MSK_STORE_DONE &&
+        host != NULL) {
         (void) MSK_RECOVERY_STORE(recovery, msk_store_note_instance, &recovery->ref, host->uuid,
                                   row->instance_uuid, MSK_NOTICE_UNDECIDED);
     }
