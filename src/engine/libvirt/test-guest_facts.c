@@ -10,10 +10,10 @@ static const MskPlacement seen_stopped = {.wish = MSK_WISH_STOPPED, .last_seen =
 static const MskPlacement kept_off = {.wish = MSK_WISH_STOPPED, .last_seen = MSK_LAST_SEEN_CRASHED};
 static const MskPlacement left_off = {.last_seen = MSK_LAST_SEEN_CRASHED};
 
-#define AT_REST(number, run_state)                                                                 \
+#define AT_REST(n, run_state)                                                                      \
     &(const MskInstanceRecord)                                                                     \
     {                                                                                              \
-        .state = MSK_AT_REST, .run = { number, run_state }                                         \
+        .state = MSK_AT_REST, .run.number = (n), .run.state = (run_state)                          \
     }
 #define WAITS(number, run_state, its_need)                                                         \
     &(const MskInstanceRecord)                                                                     \
