@@ -15,11 +15,11 @@ static const MskPlacement left_off = {.last_seen = MSK_LAST_SEEN_CRASHED};
     {                                                                                              \
         .state = MSK_AT_REST, .run.number = (n), .run.state = (run_state)                          \
     }
-#define WAITS(number, run_state, its_need)                                                         \
+#define WAITS(n, run_state, its_need)                                                              \
     &(const MskInstanceRecord)                                                                     \
     {                                                                                              \
-        .state = MSK_DOWN_WAITING, .need = its_need, .run = {number, run_state},                   \
-        .failed_run = number                                                                       \
+        .state = MSK_DOWN_WAITING, .need = its_need, .run.number = (n), .run.state = (run_state),  \
+        .failed_run = (n)                                                                          \
     }
 
 static void
