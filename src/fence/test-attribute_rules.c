@@ -82,7 +82,8 @@ test_values(void)
 static void
 test_only_root_can_change_a_script(void)
 {
-    g_autofree char *directory = g_dir_make_tmp("msk-XXXXXX", NULL);
+    /* Not in TMPDIR, which may be below /dev, where no script is accepted. */
+    g_autofree char *directory = g_mkdtemp(g_strdup("/tmp/msk-XXXXXX"));
     g_autofree char *script = g_build_filename(directory, "script", NULL);
     g_autofree char *link = g_build_filename(directory, "link", NULL);
 

@@ -150,7 +150,7 @@ serve_route(MskApiCall *api, void *data)
     } else if (error != NULL) {
         msk_rest_fault_error(api, error);
     }
-    bool has_worked = api->response->status < 300;
+    bool has_worked = call.route != NULL && api->response->status < 300;
     bool only_reads = has_worked && g_str_equal(call.route->method, "GET");
 
     api->is_routine = only_reads; /* consoles poll */

@@ -18,8 +18,8 @@ static const MskPlacement left_off = {.last_seen = MSK_LAST_SEEN_CRASHED};
 #define WAITS(n, run_state, its_need)                                                              \
     &(const MskInstanceRecord)                                                                     \
     {                                                                                              \
-        .state = MSK_DOWN_WAITING, .need = its_need, .run.number = (n), .run.state = (run_state),  \
-        .failed_run = (n)                                                                          \
+        .state = MSK_DOWN_WAITING, .need = (its_need), .run.number = (n),                          \
+        .run.state = (run_state), .failed_run = (n)                                                \
     }
 
 static void
@@ -29,7 +29,7 @@ test_verdict_and_wish(void)
                                                .need = MSK_NEED_START_AFTER_BOOT};
     static const MskInstanceRecord restarting = {
         .state = MSK_DOWN_RECOVERING,
-        .run = {7, MSK_RUN_STOPPED},
+        .run = {.number = 7, .state = MSK_RUN_STOPPED},
         .restart = {MSK_PHASE_START, MSK_OWN_STOP_REQUESTED, 7}};
     static const MskInstanceRecord given_up = {
         .state = MSK_AT_REST, .need = MSK_NEED_RESTART_AFTER_CRASH, .is_given_up = true};

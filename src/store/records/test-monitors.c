@@ -689,7 +689,7 @@ static void
 test_later_release(void)
 {
     g_autoptr(MskCheckIn) first =
-        parse_with("{'runs': [{'number': 7}], 'problems': [{'kind': 'new', 'cause': 'c', "
+        parse_with("{'sensors': [{'number': 7}], 'problems': [{'kind': 'new', 'cause': 'c', "
                    "'remedy': 'r', 'since': 1}], 'certificates': [{'name': 'n', 'expires_at': 9}], "
                    "'cluster': {'quorate': true, 'hosts': [{'name': 'a', 'state': 'left', "
                    "'own': true, 'devices': 'shared', 'cause': 'with b'}]}}",
