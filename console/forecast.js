@@ -25,8 +25,12 @@ export function instanceName(instance) {
     return h("b", { title: instance.uuid }, name(instance.name ?? instance.uuid));
 }
 
-/** @extends {Feed<Forecast>} */
-export class ForecastFeed extends Feed {
+/**
+ * A route that queries Nova.
+ * @template T
+ * @extends {Feed<T>}
+ */
+export class LiveFeed extends Feed {
     /** @param {string} path */
     constructor(path) {
         super(path, SLOW_MS);
@@ -56,7 +60,7 @@ export class ForecastFeed extends Feed {
     }
 }
 
-/** @param {Feed<Forecast>} feed @param {string} label before its first answer */
+/** @param {Feed<unknown>} feed @param {string} label before its first answer */
 export function loadButton(feed, label) {
     const onClick = () => {
         void feed.load();

@@ -185,6 +185,7 @@ interface Failure {
 
 interface Failures extends Page {
     failures: Failure[];
+    hosts_not_counted: number;
 }
 
 interface WorkStep {

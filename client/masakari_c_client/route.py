@@ -106,6 +106,9 @@ class List(Route, command.Lister):
         # What the rows cannot be trusted for goes to standard error.
         for note in page.get("notes", []):
             self.log.warning("%s", as_text(note))
+        if self.member == "failures" and page["hosts_not_counted"]:
+            self.log.warning("The instances of a missing host are down, but are not listed.%s",
+                             "" if arguments.live else " Try --live.")
         if page.get("engines") == 0:
             self.log.warning("No masakari-engine runs, so nothing is recovered or checked.")
         return rows[:limit][::-1] if self.pages_go_back else rows[:limit]

@@ -5,7 +5,7 @@ import { queryText } from "../api.js";
 import { commandButton } from "../dialog.js";
 import { h } from "../dom.js";
 import { Feed, WorkFeed } from "../feed.js";
-import { ForecastFeed, drawInstances, instanceName, isExcluded, loadButton } from "../forecast.js";
+import { LiveFeed, drawInstances, instanceName, isExcluded, loadButton } from "../forecast.js";
 import { count, moment, number, words } from "../format.js";
 import { drawFinding, drawRemedy, repeats } from "../remedies.js";
 import { drawFailure, drawWork, recentWork } from "../timeline.js";
@@ -147,7 +147,8 @@ export function openHost({ name: host = "" }) {
     const monitors = new Feed(`monitors${queryText({ host })}`);
     /** @type {Feed<Events>} */
     const events = new Feed(`events${queryText({ host, limit: 8 })}`);
-    const forecast = new ForecastFeed(`what-if${queryText({ host, limit: 1000 })}`);
+    /** @type {LiveFeed<Forecast>} */
+    const forecast = new LiveFeed(`what-if${queryText({ host, limit: 1000 })}`);
     /** @type {HostState | undefined} the host's state when the forecast was first shown */
     let stateOfForecast;
     let forecastMs = 0;

@@ -4,7 +4,7 @@
 import { queryText } from "../api.js";
 import { h } from "../dom.js";
 import { Feed } from "../feed.js";
-import { ForecastFeed, drawInstances, loadButton } from "../forecast.js";
+import { LiveFeed, drawInstances, loadButton } from "../forecast.js";
 import { number } from "../format.js";
 import { drawFinding } from "../remedies.js";
 import { address, fed, nothing, pager, section } from "../widgets.js";
@@ -25,7 +25,8 @@ function drawUnprotected(answer) {
 export function openProtection(query) {
     /** @type {Feed<{findings: Finding[]} & Page>} */
     const findings = new Feed(`findings${queryText({ marker: query.marker, limit: PAGE })}`);
-    const unprotected = new ForecastFeed(
+    /** @type {LiveFeed<Forecast>} */
+    const unprotected = new LiveFeed(
         `instances${queryText({ unprotected: true, limit: MAX_INSTANCES })}`);
 
     return {

@@ -4,6 +4,8 @@
 import { queryText } from "../api.js";
 import { h } from "../dom.js";
 import { Feed, WorkFeed } from "../feed.js";
+import { LiveFeed, loadButton } from "../forecast.js";
+import { count } from "../format.js";
 import { drawFailure, drawWork, recentWork } from "../timeline.js";
 import { PERIODS, fed, filters, nothing, pager, section } from "../widgets.js";
 
@@ -21,11 +23,13 @@ const FILTERS = [
 export function openRecoveries(query) {
     const { host, instance, project, marker, since = "24h" } = query;
     const values = { ...query, since };
+    const path = `outages${queryText({ host, instance, project, since, marker, limit: PAGE })}`;
+    // The API queries Nova for such a search, so it is not polled.
+    const isSearch = Boolean(instance || project);
     /** @type {Feed<Failures>} */
-    const outages = new Feed(
-        `outages${queryText({ host, instance, project, since, marker, limit: PAGE })}`);
+    const outages = isSearch ? new LiveFeed(path) : new Feed(path);
     const planned = new WorkFeed(`work${queryText({ host })}`, recentWork(Infinity, PAGE));
-    const hasWork = (instance ?? project ?? marker) === undefined;
+    const hasWork = !isSearch && marker === undefined;
     const maxInstances = host === undefined ? 12 : Infinity;
 
     /** @param {string} title @param {boolean} isOpen @returns {Child} */
@@ -35,15 +39,22 @@ export function openRecoveries(query) {
         return work.length > 0 && section(
             title, null, fed(planned, () => work.map((one) => drawWork(one, maxInstances))));
     };
+    const drawRefresh = () => isSearch && loadButton(outages, "Refresh");
 
+    if (isSearch) {
+        void outages.load();
+    }
     return {
         title: "Recoveries",
-        feeds: hasWork ? [outages, planned] : [outages],
+        feeds: isSearch ? [] : hasWork ? [outages, planned] : [outages],
         draw: () => [
             h("h1", null, "Recoveries and planned work"),
             filters("recoveries", FILTERS, values),
             drawPlanned("Planned work", true),
-            section("Failures", null, fed(outages, (answer) => [
+            section("Failures", drawRefresh(), fed(outages, (answer) => [
+                isSearch && answer.hosts_not_counted > 0 && h("p.notice.held", null,
+                    `This search lacks the instances of ${
+                        count(answer.hosts_not_counted, "missing host")}: they cannot be listed.`),
                 answer.failures.length === 0 && nothing("No failure is on record for this search."),
                 answer.failures.map((failure) => drawFailure(
                     failure, { maxInstances, withRemedy: outages.isCurrent() })),

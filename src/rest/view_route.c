@@ -62,6 +62,9 @@ read_query(const MskRestCall *call, const MskQuery *fields, MskViewQuery *query,
             }
         }
     }
+    if (route->has_live_search && msk_query_last(fields, "live") == NULL) {
+        query->is_live = query->instance != NULL || query->project != NULL;
+    }
     query->limit = MIN(query->limit, MAX(call->api->settings->max_limit, 1));
     return route->in_path == NULL ||
            set_parameter(query, key, route->in_path, call->api->ids[0], error);

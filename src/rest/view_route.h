@@ -17,6 +17,8 @@ typedef struct {
     const char *list; /* (nullable) the key of the list that is paged here, by limit and marker */
     const char *in_path; /* (nullable) the parameter that the path sets */
     bool is_live;        /* it always queries Nova or libvirt */
+    /* So does a search for an instance or a project, unless it has live=false. */
+    bool has_live_search;
 } MskViewRoute;
 
 json_t *msk_rest_show_view(MskRestCall *call, GError **error);

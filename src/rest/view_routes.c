@@ -60,9 +60,10 @@ const MskRestRoute msk_rest_view_routes[] = {
     VIEW("findings", "findings", msk_view_findings, {"host", "segment"}, .list = "findings"),
     VIEW("monitors", "monitors", msk_view_monitors, {"host", "segment"}, .list = "monitors"),
 
+    /* The database does not know the instances of a host that waits for its evacuation. */
     VIEW("outages", "outages", msk_view_outages,
          {"since", "until", "notification", "host", "instance", "project", "events", "live"},
-         .list = "failures"),
+         .list = "failures", .has_live_search = true),
     VIEW("events", "events", msk_view_events,
          {"since", "until", "notification", "host", "instance", "kind", "search", "live", "limit",
           "marker"}),

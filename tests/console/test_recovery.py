@@ -35,6 +35,11 @@ def test_a_host_dies_with_its_bmc_and_only_an_operator_confirms_it_off(tab, clou
     tab.wait_answers("2 instances")
     assert tab.texts(".tile")[0].startswith("cmp1\nfencing")
     assert tab.texts("button") == ["Sign out"]
+    tab.show("recoveries", instance="web")
+    assert "db" not in tab.wait_text(".failure", "Host cmp1 failed", "0 of 1 instance back")
+    tab.calls()
+    tab.wait(lambda: (calls := tab.calls()) and calls == ["summary"], "a poll without the search")
+    tab.show("")
     tab.press("cmp1", ".tiles")
     tab.wait_text(".need", "masakari-manage host confirm-off cmp1")
     assert tab.texts("[data-command]") == []

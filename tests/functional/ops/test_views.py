@@ -98,7 +98,8 @@ def test_each_view_answers_as_described(site):
     ("findings", "findings"),
     ("monitors --host cmp1", "monitors?host=cmp1"),
     ("report --events", "outages?events=true&live=true"),
-    ("report --stored --project shop", "outages?project=shop"),
+    ("report --stored --project shop", "outages?project=shop&live=false"),
+    ("report --instance cache", "outages?instance=cache"),
     ("events --host cmp2 --limit 7", "events?host=cmp2&limit=7&live=true"),
     ("notifications", "notifications?live=true"),
 ])
@@ -137,12 +138,15 @@ def outages(site, **parameters):
 
 def test_outages_of_one_tenant(site):
     shop = {("cmp1", WEB, "shop"), ("cmp2", "db", "shop")}
-    assert outages(site, project="shop") == shop
+    waiting = {("cmp3", "cache", "shop")}
+    # db may have been evacuated to cmp3, and is then down again.
+    assert outages(site, project="shop") - {("cmp3", "db", "shop")} == shop | waiting
+    assert outages(site, instance="cache") == waiting
     assert outages(site, project="shop", host="cmp2") == {("cmp2", "db", "shop")}
     assert outages(site, instance=site.web.upper()) == outages(site, instance=WEB) == {
         ("cmp1", WEB, "shop")}
     assert outages(site, project="nobody") == set()
-    assert ("cmp3", "cache", "shop") in outages(site, project="shop", live=True)
+    assert outages(site, project="shop", live="false") == shop
     answer = site.ops.get("outages", project="shop", events=True)
     assert "mail" not in json.dumps(answer)
     for form in "text", "html":
