@@ -72,7 +72,7 @@ export const COMMANDS = {
         fields: [{ key: "for", label: "For", choices: [["", "Until it is resumed"], ...HOURS] }] },
     "recovery resume": {
         label: "Resume recovery", rule: "recovery:resume", route: "recovery/resume",
-        effect: "The pause ends. Hosts that are still missing are fenced and evacuated.",
+        effect: "Hosts that are still missing are fenced and evacuated, unless a pause remains.",
         sends: ["segment"] },
     "instance give-up": {
         label: "Give up", rule: "instances:give-up", route: "instances/{instance}/give-up",

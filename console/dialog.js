@@ -163,6 +163,21 @@ function drawInputs(dialog) {
     ];
 }
 
+/**
+ * Without a segment the command ends every pause, also those of single segments.
+ * @param {Action} action of "recovery resume" @returns {Child}
+ */
+function drawPauses(action) {
+    return summaryFeed.data?.pauses.map(({ segment, user, reason }) => {
+        const ends = !action.segment || segment === action.segment;
+
+        return (ends || segment === null) && h("p.notice.held", null,
+            h("strong", null, ends ? "Ends: " : "Remains: "), "the pause of ",
+            segment === null ? "all hosts" : ["segment ", name(segment)], " by ", name(user),
+            reason ? [": ", name(reason)] : ".");
+    });
+}
+
 export function closeDialog() {
     shown = null;
     redraw();
@@ -185,6 +200,7 @@ export function drawDialog() {
             h("h2", { id: "dialog-title" }, `${command.label}: `, name(subjectOf(action))),
             h("p", null, command.effect),
             h("div", { key: "answer", "aria-live": "polite" },
+                action.command === "recovery resume" && !isOver && drawPauses(action),
                 phase === "previewing" && h("p.soft", null, "Checking the consequences…"),
                 phase === "sending" && h("p.notice.running", null, "Under way…"),
                 phase === "done" && h("p.notice.running", null, outcome?.result === "accepted"

@@ -52,7 +52,12 @@ def test_names_and_reasons_stay_text_and_a_double_click_acts_once(tab, cloud):
     assert tab.calls().count("recovery/pause") == 1
     tab.press("Close")
     tab.wait_text(".banner", "Recovery is paused for all hosts by alice", "<img src=x")
-    tab.press("Resume recovery", ".banner")
+    cloud.services.manage("recovery", "pause", "--segment", "constructor", "--reason", "cables")
+    tab.wait_text(".banner", "cables")
+    tab.browser.run("[...document.querySelectorAll('.banner')].find((one) =>"
+                    " one.innerText.includes('all hosts')).querySelector('button').click()")
+    tab.wait_text("dialog", "Ends: the pause of all hosts by alice",
+                  "Ends: the pause of segment constructor", "cables")
     tab.press("Resume recovery", "dialog")
     tab.wait_dialog("done")
 
