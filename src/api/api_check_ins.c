@@ -68,11 +68,14 @@ reply(MskApiCall *call, const MskCheckIn *check_in, const MskCheckInAnswer *answ
                                   "hostname to the name that it has there",
                                   check_in->hostname);
     }
+    bool is_unchecked = check_in->is_dry_run && call->settings->strategy == MSK_AUTH_NONE;
+
     call->is_routine = answer->effect == MSK_CHECK_IN_UNCHANGED;
     msk_call_reply_object(call, 200, "check_in",
-                          json_pack("{s:s, s:s?, s:s*, s:I}", "status", status, "host",
+                          json_pack("{s:s, s:s?, s:s*, s:I, s:o*}", "status", status, "host",
                                     answer->host_name, "message", message, "clock_offset",
-                                    (json_int_t) (answer->clock_offset_us / G_USEC_PER_SEC)));
+                                    (json_int_t) (answer->clock_offset_us / G_USEC_PER_SEC),
+                                    "authenticated", is_unchecked ? json_false() : NULL));
 }
 
 /* The time that a request spends in the API is no offset of the sender's clock. */

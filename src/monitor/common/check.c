@@ -128,8 +128,14 @@ check_name(const MskMonitorKind *kind, const char *hostname, MskHttpClient *sess
     if (!is_accepted("POST", url, &answer, error)) {
         return false;
     }
-    msk_check_say("The API answers, and accepts the credentials in [api].");
     msk_check_in_verdict_read(&answer, check_in->kind, &verdict);
+    if (verdict.is_unchecked) {
+        msk_check_say("The API answers, but has not checked the credentials in [api]: its "
+                      "auth_strategy is noauth2. To check a token, run on a control host: "
+                      "masakari-manage token check < FILE");
+    } else {
+        msk_check_say("The API answers, and accepts the credentials in [api].");
+    }
     if (ABS(verdict.clock_offset_s) > MAX_CLOCK_OFFSET_S) {
         msk_check_say("This host's clock differs from the database's by %+" G_GINT64_FORMAT
                       " s; check NTP.",

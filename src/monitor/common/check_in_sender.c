@@ -134,7 +134,8 @@ msk_check_in_verdict_read(const MskHttpAnswer *answer, MskSenderKind kind, MskCh
     *ret = (MskCheckInVerdict){
         .host = g_strdup(json_string_value(json_object_get(fields, "host"))),
         .problem = is_fine ? NULL : g_strdup(json_string_value(json_object_get(fields, "message"))),
-        .clock_offset_s = json_integer_value(json_object_get(fields, "clock_offset"))};
+        .clock_offset_s = json_integer_value(json_object_get(fields, "clock_offset")),
+        .is_unchecked = json_is_false(json_object_get(fields, "authenticated"))};
 }
 
 static void

@@ -56,6 +56,7 @@ typedef struct {
     char *host;    /* (nullable) its name in its segment */
     char *problem; /* (nullable) why this monitor cannot work under its name, with the remedy */
     int64_t clock_offset_s;
+    bool is_unchecked; /* the API has noauth2; it says so only in a dry run */
 } MskCheckInVerdict;
 
 void msk_check_in_verdict_clear(MskCheckInVerdict *self);

@@ -186,9 +186,20 @@ def test_check_and_the_token_file(services):
         assert (done.returncode == 0) == (words is None), done.stderr
         assert (words or "") in done.stderr and own not in done.stdout + done.stderr
         assert "every user may read" not in done.stdout
+        assert ("accepts the credentials" in done.stdout) == (words is None)
     give_monitors(services, own).chmod(0o644)
     assert "every user may read" in run(services, "masakari-instancemonitor", "--check",
                                         monitor=True).stdout
+
+
+def test_check_says_that_noauth2_checks_no_token(services):
+    services.options["DEFAULT"]["auth_strategy"] = "noauth2"
+    services.api()
+    services.monitor_options["libvirt"]["connection_uri"] = "test:///default"
+    give_monitors(services, "msk_" + "0" * 48)
+    done = run(services, "masakari-instancemonitor", "--check", monitor=True)
+    assert done.returncode == 0 and "has not checked the credentials" in done.stdout
+    assert "accepts" not in done.stdout
 
 
 def test_a_revoked_token_loses_no_notification(services):
