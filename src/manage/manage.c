@@ -255,11 +255,12 @@ static const MskCommand commands[] = {
                  {"--host HOST", "The host whose monitors use it"},
                  {"--segment SEGMENT",
                   "Also let its host monitor report the hosts of this segment"},
+                 {"--output FILE", "Write it to this file, which a refusal leaves as it is"},
                  REASON},
      .summary = "Create a token for the API, and print it once",
      .help =
          "The API takes it with [DEFAULT] auth_strategy = token. Events name the caller as NAME.",
-     .example = "cmp1 --role monitor --host cmp1",
+     .example = "cmp1 --role monitor --host cmp1 --output cmp1.token",
      .run = msk_manage_token_create},
     {.name = "token list",
      .options = {JSON},

@@ -13,7 +13,10 @@
 #include "store/records/check_in.h"
 #include "store/records/tokens.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
+#include <unistd.h>
 
 static bool
 refuse(GError **error, const char *message)
@@ -56,6 +59,29 @@ read_segment(MskCommandCall *call, MskToken *ret, GError **error)
     return name == NULL || segment != NULL;
 }
 
+/* Not msk_manage_say(), whose error would repeat the token. A file that exists keeps its owner and
+ * its mode. @path: (nullable) NULL for standard output. */
+static bool
+write_secret(const char *path, const char *name, const char *secret, GError **error)
+{
+    int fd =
+        path != NULL ? open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600) : STDOUT_FILENO;
+    bool is_written = fd >= 0 && dprintf(fd, "%s\n", secret) > 0;
+
+    if (path != NULL && fd >= 0 && close(fd) != 0) {
+        is_written = false;
+    }
+    if (!is_written) {
+        const char *cause = g_strerror(errno);
+
+        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                    "the token cannot be written to %s: %s; run 'masakari-manage token revoke %s', "
+                    "and create it again",
+                    path != NULL ? path : "standard output", cause, name);
+    }
+    return is_written;
+}
+
 bool
 msk_manage_token_create(MskCommandCall *call, GError **error)
 {
@@ -79,15 +105,7 @@ msk_manage_token_create(MskCommandCall *call, GError **error)
     if (result != MSK_STORE_DONE) {
         return msk_command_failed(error);
     }
-    /* Not msk_manage_say(), whose error would repeat the token. */
-    if (puts(secret) == EOF || fflush(stdout) != 0) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "the token cannot be written to standard output; run 'masakari-manage token "
-                    "revoke %s', and create it again",
-                    wanted->name);
-        return false;
-    }
-    return true;
+    return write_secret(msk_command_option(call, "--output", NULL), wanted->name, secret, error);
 }
 
 bool

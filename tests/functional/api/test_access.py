@@ -139,6 +139,13 @@ def test_mistakes_in_the_commands(services):
         done = run(services, "masakari-manage", "token", *arguments)
         assert (done.returncode, done.stdout) == (status, ""), arguments
         assert words in done.stderr, done.stderr
+    path = services.dir / "h1.token"
+    for status in 0, 1:
+        done = run(services, "masakari-manage", "token", "create", "h1", "--role", "monitor",
+                   "--host", "h1", "--output", str(path))
+        assert (done.returncode, done.stdout, path.stat().st_mode & 0o777) == (status, "", 0o600)
+        assert "of host h1" in run(services, "masakari-manage", "token", "check",
+                                   stdin=path.read_text()).stdout
 
 
 def test_what_the_token_of_a_host_speaks_for(services):
