@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "api/access_notes.h"
 
+#include "base/text.h"
+
 #include <stdarg.h>
 
 #define MAX_OF_KIND 5
@@ -13,6 +15,7 @@
 typedef struct {
     MskProblemKind kind;
     char *cause;
+    char *remedy;
     int64_t until_mono_us;
 } Note;
 
@@ -26,6 +29,7 @@ static void
 clear_note(void *data)
 {
     g_free(((Note *) data)->cause);
+    g_free(((Note *) data)->remedy);
 }
 
 MskAccessNotes *
@@ -57,16 +61,10 @@ end_of(MskProblemKind kind)
                                                : INT64_MAX;
 }
 
-void
-msk_access_notes_add(MskAccessNotes *self, MskProblemKind kind, const char *format, ...)
+static void
+add_note(MskAccessNotes *self, MskProblemKind kind, const char *cause, const char *remedy)
 {
-    va_list arguments;
     unsigned n_of_kind = 0;
-
-    va_start(arguments, format);
-    g_autofree char *cause = g_strdup_vprintf(format, arguments);
-
-    va_end(arguments);
     g_autoptr(GMutexLocker) locked = g_mutex_locker_new(&self->lock);
 
     (void) locked;
@@ -80,11 +78,40 @@ msk_access_notes_add(MskAccessNotes *self, MskProblemKind kind, const char *form
         n_of_kind += note->kind == kind ? 1 : 0;
     }
     if (n_of_kind < MAX_OF_KIND) {
-        Note note = {kind, g_steal_pointer(&cause), end_of(kind)};
+        Note note = {kind, g_strdup(cause), g_strdup(remedy), end_of(kind)};
 
         g_array_append_val(self->notes, note);
         self->has_changed = true;
     }
+}
+
+void
+msk_access_notes_add(MskAccessNotes *self, MskProblemKind kind, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    g_autofree char *cause = g_strdup_vprintf(format, arguments);
+
+    va_end(arguments);
+    add_note(self, kind, cause, "see masakari-status doctor");
+}
+
+void
+msk_access_notes_add_refusal(MskAccessNotes *self, const char *host, const char *format, ...)
+{
+    g_autofree char *word = host != NULL ? msk_quoted(host) : g_strdup("HOST");
+    g_autofree char *remedy = g_strdup_printf(
+        "put the token of %s into that monitor's [api] token_file; it then delivers what it has "
+        "kept. To create one%s, run: masakari-manage token create %s --role monitor --host %s",
+        host != NULL ? word : "its host", host != NULL ? "" : " for the host HOST", word, word);
+    va_list arguments;
+
+    va_start(arguments, format);
+    g_autofree char *cause = g_strdup_vprintf(format, arguments);
+
+    va_end(arguments);
+    add_note(self, MSK_PROBLEM_TOKEN_REFUSED, cause, remedy);
 }
 
 bool
@@ -111,7 +138,7 @@ msk_access_notes_describe(MskAccessNotes *self, MskCheckIn *check_in)
     for (unsigned i = 0; i < self->notes->len; i++) {
         const Note *note = &g_array_index(self->notes, Note, i);
 
-        msk_check_in_add_problem(check_in, note->kind, note->cause, "see masakari-status doctor");
+        msk_check_in_add_problem(check_in, note->kind, note->cause, note->remedy);
     }
     g_mutex_unlock(&self->lock);
 }

@@ -72,10 +72,10 @@ refuse_other_host(MskApiCall *call, const MskToken *token, const char *name)
     g_autofree char *other = msk_quoted(name);
     g_autofree char *own = msk_quoted(token->host);
 
-    msk_access_notes_add(
-        call->settings->notes, MSK_PROBLEM_TOKEN_REFUSED,
-        "the token %s is that of host %s, but a monitor at %s uses it for another host",
-        token->name, own, msk_call_client(call));
+    msk_access_notes_add_refusal(
+        call->settings->notes, name,
+        "the token %s is that of host %s, but a monitor at %s uses it for host %s", token->name,
+        own, msk_call_client(call), other);
     msk_fault(call, 403,
               "The token %s is that of host %s, and cannot speak for host %s. Correct [DEFAULT] "
               "hostname, or put that host's own token into [api] token_file.",

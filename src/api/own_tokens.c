@@ -40,9 +40,9 @@ static bool
 refuse_unknown(MskApiCall *call, const char *secret)
 {
     if (is_from_monitor(call)) {
-        msk_access_notes_add(call->settings->notes, MSK_PROBLEM_TOKEN_REFUSED,
-                             "a monitor at %s has no token that the database knows",
-                             msk_call_client(call));
+        msk_access_notes_add_refusal(call->settings->notes, NULL,
+                                     "a monitor at %s has no token that the database knows",
+                                     msk_call_client(call));
     }
     return refuse(call, secret == NULL ? "The request has no token in X-Auth-Token. " NEW_TOKEN
                                        : "The token in X-Auth-Token is not known. " NEW_TOKEN);
@@ -54,9 +54,10 @@ refuse_revoked(MskApiCall *call, const MskToken *token)
     g_autofree char *message = g_strdup_printf("The token %s was revoked. " NEW_TOKEN, token->name);
 
     if (is_from_monitor(call)) {
-        msk_access_notes_add(call->settings->notes, MSK_PROBLEM_TOKEN_REFUSED,
-                             "a monitor at %s uses the revoked token %s", msk_call_client(call),
-                             token->name);
+        msk_access_notes_add_refusal(
+            call->settings->notes, token->host, "a monitor at %s uses the revoked token %s%s%s",
+            msk_call_client(call), token->name, token->host != NULL ? " of host " : "",
+            token->host != NULL ? token->host : "");
     }
     return refuse(call, message);
 }
@@ -83,9 +84,9 @@ msk_call_authenticate_own(MskApiCall *call)
         return refuse_revoked(call, token);
     }
     if (token->role == MSK_ROLE_READER && is_from_monitor(call)) {
-        msk_access_notes_add(call->settings->notes, MSK_PROBLEM_TOKEN_REFUSED,
-                             "a monitor at %s uses the reader's token %s", msk_call_client(call),
-                             token->name);
+        msk_access_notes_add_refusal(call->settings->notes, NULL,
+                                     "a monitor at %s uses the reader's token %s",
+                                     msk_call_client(call), token->name);
     }
     msk_caller_from_own_token(g_steal_pointer(&token), &call->caller);
     return true;

@@ -43,9 +43,7 @@ static void
 tell_refused(MskCheck *self, const MskProblem *problem)
 {
     msk_found(self->findings, MSK_AS(MSK_FOUND_TOKEN_REFUSED, .object = problem->cause),
-              "run 'masakari-manage token create NAME --role monitor --host HOST', and put the "
-              "token into the monitor's [api] token_file; it then delivers what it has kept",
-              "%s, so its notifications are refused", problem->cause);
+              problem->remedy, "%s, so its notifications are refused", problem->cause);
 }
 
 /* @told: the causes so far. Behind a load balancer several APIs see the same monitor.

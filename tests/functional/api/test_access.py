@@ -231,7 +231,8 @@ def test_a_revoked_token_loses_no_notification(services):
         see(consul, "h2", FAILED)
         monitor.wait_log(" ERROR ", "the API refuses the token from", "Notifications are kept")
         found = wait_until(lambda: findings(services).get("token_refused"), 120, "the finding", 0.3)
-        assert "uses the revoked token h1" in found["text"]
+        assert "uses the revoked token h1 of host h1" in found["text"]
+        assert found["remedy"].endswith("token create h1 --role monitor --host h1")
         assert services.rest.notifications() == []
 
         give_monitors(services, services.token("h1", "monitor", "h1"))
