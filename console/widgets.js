@@ -16,10 +16,10 @@ const STATE_TONES = { in_service: "done", suspect: "failed", fencing: "failed",
 /**
  * A host is green only if it is known to be well.
  * @param {{state: HostState, missing: boolean, verified: boolean, finding: Level | null,
- *     isDraining?: boolean}} host
+ *     unprotected?: number | null, isDraining?: boolean}} host
  * @returns {{tone: Tone, text: string}}
  */
-export function hostLook({ state, missing, verified, finding, isDraining }) {
+export function hostLook({ state, missing, verified, finding, unprotected, isDraining }) {
     if (missing && ["in_service", "maintenance", "degraded", "returning"].includes(state)) {
         return { tone: state === "maintenance" ? "held" : "failed",
                  text: state === "in_service" ? "missing" : `${words(state)}, missing` };
@@ -33,6 +33,9 @@ export function hostLook({ state, missing, verified, finding, isDraining }) {
     if (finding !== null) {
         return { tone: finding === "critical" ? "failed" : "held", text: `has a ${
             finding === "critical" ? "critical finding" : finding}` };
+    }
+    if (unprotected) {
+        return { tone: "held", text: "not fully protected" };
     }
     return verified ? { tone: "done", text: "in service" }
                     : { tone: "ignored", text: "not verified" };

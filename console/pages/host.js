@@ -46,18 +46,22 @@ function drawCommands(host) {
     }));
 }
 
-/** @param {Host} host @param {boolean} [isDraining] @returns {{tone: Tone, text: string}} */
-function lookOf(host, isDraining) {
+/** @param {Host} host @param {Summary} [summary] @returns {{tone: Tone, text: string}} */
+function lookOf(host, summary) {
+    const tile = summary?.segments.flatMap(({ hosts }) => hosts)
+        .find((one) => one.name === host.name);
     const open = host.findings.filter(({ acknowledged }) => acknowledged === null);
     const finding = /** @type {Level[]} */ (["critical", "problem", "warning"])
         .find((level) => open.some((one) => one.level === level)) ?? null;
 
-    return hostLook({ ...host, missing: host.missing_since !== null, finding, isDraining });
+    return hostLook({ ...host, missing: host.missing_since !== null, finding,
+                      unprotected: tile?.unprotected,
+                      isDraining: summary && drainingHosts(summary).has(host.name) });
 }
 
 /** @param {Host} host @param {Summary} summary @returns {Child} */
 function drawHeading(host, summary) {
-    const { tone, text } = lookOf(host, drainingHosts(summary).has(host.name));
+    const { tone, text } = lookOf(host, summary);
 
     return h("div.head.page-head", { key: "heading" },
         h("div", null, h("h1", null, name(host.name), " ", pill(tone, text)),

@@ -52,6 +52,8 @@ def test_names_and_reasons_stay_text_and_a_double_click_acts_once(tab, cloud):
     assert tab.calls().count("recovery/pause") == 1
     tab.press("Close")
     tab.wait_text(".banner", "Recovery is paused for all hosts by alice", "<img src=x")
+    tab.wait_text(".tile", "unprotected")
+    assert not [text for text in tab.texts(".tile.done") if "unprotected" in text]
     cloud.services.manage("recovery", "pause", "--segment", "constructor", "--reason", "cables")
     tab.wait_text(".banner", "cables")
     tab.browser.run("[...document.querySelectorAll('.banner')].find((one) =>"
