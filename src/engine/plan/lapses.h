@@ -17,6 +17,10 @@
  *  @segment: (nullable) its name. */
 bool msk_finding_concerns(const MskFinding *self, const char *host, const char *segment);
 
+/** msk_open_findings_read: as msk_store_findings(), but without no_api once an API has checked in
+ *  again. The engine closes that finding only with its next check. */
+bool msk_open_findings_read(MskStore *store, GPtrArray **ret, GError **error);
+
 /**
  * msk_survey_apply_findings: sets the lapses of all hosts anew, from their holds and @findings. An
  * acknowledged finding counts too, because its link is still broken. Pure.

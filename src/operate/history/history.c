@@ -2,6 +2,7 @@
 #include "operate/history/history.h"
 
 #include "base/error.h"
+#include "engine/plan/lapses.h"
 #include "operate/history/history_private.h"
 #include "store/records/event_rows.h"
 #include "store/records/findings.h"
@@ -174,7 +175,7 @@ msk_history_read_engines(MskHistory *self, MskStore *store, GError **error)
 
     if (msk_store_engine_list(store, &engines, error) != MSK_STORE_DONE ||
         msk_store_queue_figures(store, queue, error) != MSK_STORE_DONE ||
-        msk_store_findings(store, &findings, error) != MSK_STORE_DONE) {
+        !msk_open_findings_read(store, &findings, error)) {
         return false;
     }
     g_ptr_array_unref(self->findings);

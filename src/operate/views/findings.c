@@ -152,7 +152,7 @@ msk_findings_view_read(const MskViewQuery *query, MskFindingsView *ret, GError *
     if (!msk_place_filter_read(query, &filter, error)) {
         return false;
     }
-    if (msk_store_findings(store, &ret->findings, error) != MSK_STORE_DONE ||
+    if (!msk_open_findings_read(store, &ret->findings, error) ||
         msk_store_acknowledgements(store, &ret->acknowledgements, error) != MSK_STORE_DONE ||
         msk_store_checkers(store, &checkers, error) != MSK_STORE_DONE ||
         !msk_view_count_engines(store, &ret->n_engines, error)) {

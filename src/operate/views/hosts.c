@@ -205,7 +205,7 @@ read_findings(MskHostsView *self, MskStore *store, GError **error)
     self->general = g_ptr_array_new();
     self->of_host =
         g_hash_table_new_full(g_str_hash, g_str_equal, NULL, (GDestroyNotify) g_ptr_array_unref);
-    if (msk_store_findings(store, &self->findings, error) != MSK_STORE_DONE ||
+    if (!msk_open_findings_read(store, &self->findings, error) ||
         !msk_findings_basis_read(&self->basis, store, error)) {
         return false;
     }

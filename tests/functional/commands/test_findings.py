@@ -4,6 +4,7 @@ src/checks/test-judgements.c has the cases that need minutes to pass."""
 import contextlib
 import json
 import re
+import signal
 import sqlite3
 import subprocess
 import time
@@ -217,7 +218,7 @@ def test_two_engines_share_the_checks(site):
 def test_a_dead_host_that_nothing_recovers_and_a_dead_api(site):
     services = site.services
     watch(services, *HOSTS)
-    site.engine()
+    engine = site.engine()
     site.nova.kill_host("cmp2", ago_s=90)
     wait_findings(services, "compute_down@cmp2")
     site.nova.start_host("cmp2")
@@ -226,7 +227,12 @@ def test_a_dead_host_that_nothing_recovers_and_a_dead_api(site):
 
     assert services.started[0].stop() == 0
     wait_findings(services, "monitor_dead@cmp2", "no_api")
-    services.api()
+    engine.signal(signal.SIGSTOP)  # the views do not wait for its next check
+    try:
+        services.api()
+        wait_until(lambda: "no_api" not in findings(services), 60, "no_api to go", 0.2)
+    finally:
+        engine.signal(signal.SIGCONT)
     wait_findings(services, "monitor_dead@cmp2")
 
 
