@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The commands that read. The docstring of each is its help."""
 import argparse
+from typing import Any
 
 from masakari_c_client.api import Json
-from masakari_c_client.route import List, Option, Show, flag
+from masakari_c_client.route import List, Option, Show, cells, flag
 
 HOST = Option("--host", "Only what concerns this host")
 SEGMENT = Option("--segment", "Only what concerns this segment")
@@ -95,6 +96,18 @@ class Outages(List):
     options = (HOST, INSTANCE, Option("--project", "Only the instances of this project, by ID"),
                NOTIFICATION, SINCE, UNTIL, flag("--events", "Add the events of each failure"), LIVE)
     columns = ("began_at", "ended_at", "title", "result", "reason")
+
+    def take_action(self, parsed_args: argparse.Namespace) -> tuple[list[str], list[list[Any]]]:
+        if parsed_args.formatter != "table" or parsed_args.long or parsed_args.columns:
+            return super().take_action(parsed_args)
+        # The short table has a row for each instance.
+        rows = []
+        for failure in self.rows(parsed_args):
+            rows += [{**failure, **one, "instance": one["name"] or one["uuid"],
+                      "outage_seconds": one["outage_seconds"] and round(one["outage_seconds"], 1)}
+                     for one in failure["instances"]] or [failure]
+        keys = ["began_at", "title", "instance", "outage_seconds", "result", "reason"]
+        return keys, [cells(parsed_args, [row.get(key) for key in keys]) for row in rows]
 
 
 class Events(List):

@@ -125,7 +125,7 @@ def test_each_route_has_a_command_with_all_its_options(ha, commands):
 
 
 def test_a_dead_host_is_confirmed_off_with_the_real_client(client, site, ha):
-    guest = site.nova.boot("cmp1")
+    guest = site.nova.boot("cmp1", "web")
     site.nova.kill_host("cmp1", ago_s=90)
     site.engine()
     unasked = client.run("ha", "host", "confirm-off", "cmp1")
@@ -140,6 +140,7 @@ def test_a_dead_host_is_confirmed_off_with_the_real_client(client, site, ha):
     assert site.nova.evacuations(guest) == ["done"]
     assert "olga" in ha("event list --search unplugged --long", table=True)
     assert len(ha(f"outage list --instance {guest}")) == 1
+    assert re.search(r"\| web +\| +\d+\.\d +\| back ", ha("outage list", table=True))
 
 
 def test_lists_follow_pages_and_have_their_columns(site, ha, commands):
