@@ -213,7 +213,8 @@ interface Work {
 }
 
 interface Events extends Page {
-    events: { time: Time; kind: string; host: string | null; text: string }[];
+    events: { time: Time; kind: string; host: string | null; text: string;
+              caller: { door: string | null } | null }[];
 }
 
 /** The answer to a command. */

@@ -114,7 +114,8 @@ class Events(List):
     """List what engines and operators have done: the latest events, the oldest first"""
     route = member = "events"
     options = (HOST, INSTANCE, NOTIFICATION, Option("--kind", "Only events of this kind"), SINCE,
-               UNTIL, Option("--search", "Only events that contain this text"), LIVE)
+               UNTIL, Option("--search", "Only events that contain this text"),
+               flag("--by-users", "Only what people have done"), LIVE)
     columns = ("time", "host", "kind", "text")
     default_limit = 50
     pages_go_back = True

@@ -13,6 +13,7 @@ const FILTERS = [
     { key: "search", label: "Text, user or reason", type: "search" },
     { key: "host", label: "Host" },
     { key: "instance", label: "Instance" },
+    { key: "by_users", label: "Done by", choices: [["", "Anybody"], ["true", "People"]] },
     { key: "since", label: "Period", choices: [["", "Any time"], ...PERIODS] },
 ];
 
@@ -20,20 +21,21 @@ const FILTERS = [
 export function drawEvents({ events, next_marker: next }) {
     return events.length === 0 ? nothing(next === null ? "No event is on record for this search."
         : "Nothing was found so far. The next page searches older events.")
-        : h("div.card.events", null, table(["Time", "Host", "Event"], [...events].reverse().map(
-            (event) => [time(event.time), event.host !== null && hostLink(event.host),
-                        event.text])));
+        : h("div.card.events", null, table(["Time", "Host", "Event", "Through"],
+            [...events].reverse().map((event) => [
+                time(event.time), event.host !== null && hostLink(event.host), event.text,
+                event.caller?.door])));
 }
 
 /** @param {Record<string, string>} query @returns {View} */
 export function openHistory(query) {
-    const { search, host, instance, since, marker } = query;
+    const { search, host, instance, by_users, since, marker } = query;
     const values = { ...query };
     /** @type {Feed<Events>} */
     const events = new Feed(
-        `events${queryText({ search, host, instance, since, marker, limit: PAGE })}`);
+        `events${queryText({ search, host, instance, by_users, since, marker, limit: PAGE })}`);
     // A search reads the whole table, and a page of older events does not change.
-    const isLive = (search ?? instance ?? marker) === undefined;
+    const isLive = (search ?? instance ?? by_users ?? marker) === undefined;
 
     void events.load();
     return {

@@ -73,7 +73,11 @@ def test_a_host_dies_with_its_bmc_and_only_an_operator_confirms_it_off(tab, clou
     tab.press("Search")
     tab.wait(lambda: "search=" in tab.browser.run("return location.hash") and
              0 < len(tab.texts("tbody tr")) < 4, "the result of the search")
-    tab.wait_text("tbody tr", OPERATOR, "both power supplies are dark")
+    tab.wait_text("tbody tr", OPERATOR, "both power supplies are dark", "console")
+    tab.show("history", by_users="true")
+    tab.wait(lambda: len(rows := tab.texts("tbody tr")) > 3 and all(
+        row.split()[-1] in ("console", "rest", "masakari-manage") for row in rows),
+        "what people did")
 
 
 def test_a_confirmation_of_an_earlier_failure_is_refused(tab, cloud):

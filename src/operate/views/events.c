@@ -138,7 +138,7 @@ choose_events(const MskHistoryFilter *filter, const GPtrArray *found)
     for (unsigned i = 0; i < found->len && chosen->len <= filter->limit; i++) {
         MskEvent *event = g_ptr_array_index(found, i);
 
-        if (!is_repeat[i] &&
+        if (!is_repeat[i] && (!filter->query->by_users || msk_event_get(event, "user") != NULL) &&
             msk_history_filter_passes(filter, msk_event_get(event, "instance"),
                                       msk_event_get(event, "host")) &&
             (wanted == NULL || mentions(event, filter->names, wanted))) {

@@ -39,6 +39,7 @@ static const Parameter parameters[] = {
     {"unprotected", FLAG, AT(unprotected)},
     {"ignore_lapses", FLAG, AT(ignores_lapses)},
     {"events", FLAG, AT(with_events)},
+    {"by_users", FLAG, AT(by_users)},
 };
 
 /* Returns: (nullable) */

@@ -47,6 +47,7 @@ typedef struct {
     bool unprotected;
     bool ignores_lapses;
     bool with_events;
+    bool by_users; /* only the events that have a caller */
 } MskViewQuery;
 
 /** msk_view_query_set: @name: of a parameter, such as "ignore_lapses". @text: its value; "true" or

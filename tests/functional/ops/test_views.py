@@ -178,6 +178,10 @@ def test_events_name_their_caller_and_outlive_their_host(site):
         "host_removed", "masakari-manage", "sold to the Museum")
     assert [one["kind"] for one in site.ops.get("events", host="gone")["events"]] == [
         "host_added", "host_removed"]
+    everything = site.ops.get("events", limit=1000)["events"]
+    by_users = site.ops.get("events", by_users=True, limit=1000)["events"]
+    assert removal in by_users and len(by_users) < len(everything)
+    assert [one["id"] for one in by_users] == [one["id"] for one in everything if one["caller"]]
 
 
 def test_work_has_its_times(site):
