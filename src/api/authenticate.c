@@ -262,6 +262,12 @@ answer_unavailable(MskApiCall *call, const GError *error)
         refuse(call);
         return;
     }
+    if (g_error_matches(error, MSK_ERROR, MSK_ERROR_DENIED)) {
+        msk_fault_plain(call, 503,
+                        "Keystone refuses the account of masakari-api, so no token can be checked. "
+                        "Correct [keystone_authtoken] in masakari.conf; the log has the cause.");
+        return;
+    }
     msk_fault_plain(call, 503,
                     "The server is currently unavailable. Please try again at a later time. "
                     "The Keystone service is temporarily unavailable.");

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /* The console may call no other origin, so these routes get and revoke Keystone's tokens for it.
- * Nothing is stored, and no credential is logged. */
+ * Nothing is stored, and no secret is logged. */
 
 #define LOG_NAME "masakari.api.auth"
 #include "api/authenticate.h"
 #include "base/error.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "rest/route.h"
 
 #include <string.h>
@@ -186,6 +187,30 @@ show_strategy(MskRestCall *call, GError **error)
     return json_pack("{s:s}", "strategy", names[call->api->settings->strategy]);
 }
 
+/* One answer for most causes: Keystone's would tell which names exist. It mentions a second factor
+ * or an expiry only to somebody who has the right password. */
+static void
+answer_refused(MskApiCall *api, const MskKeystoneAuth *auth, const MskHttpAnswer *answer)
+{
+    json_auto_t *body = json_loadb(answer->body, answer->body_length, 0, NULL);
+    const char *said = field_of(json_object_get(body, "error"), "message");
+    g_autofree char *cause = msk_printable(said != NULL ? said : "it names no cause");
+    g_autofree char *receipt = msk_http_answer_header(answer, "Openstack-Auth-Receipt");
+    g_autofree char *who =
+        msk_quoted(auth->username != NULL ? auth->username : auth->application_credential_id);
+
+    log_info("Keystone has refused the sign-in of %.255s from %s with status %u: %.500s", who,
+             client_of(api), answer->status, cause);
+    msk_rest_fault(api, 401, "%s",
+                   receipt != NULL
+                       ? "Keystone asks for a second factor. Sign in with a token of 'openstack "
+                         "token issue', or with an application credential."
+                   : g_str_has_prefix(cause, "The password is expired")
+                       ? "Your password has expired. Change it in Keystone, and sign in again."
+                       : "Keystone has refused these credentials. Check them, and that the user "
+                         "has a role in that project.");
+}
+
 static json_t *
 sign_in(MskRestCall *call, GError **error)
 {
@@ -203,7 +228,6 @@ sign_in(MskRestCall *call, GError **error)
         return NULL;
     }
     g_autofree char *token = msk_http_answer_header(&answer, "X-Subject-Token");
-    g_autofree char *receipt = msk_http_answer_header(&answer, "Openstack-Auth-Receipt");
 
     if (answer.status / 100 == 2 && token != NULL) {
         return json_pack("{s:o}", "token", msk_json_text(token));
@@ -212,15 +236,7 @@ sign_in(MskRestCall *call, GError **error)
         answer_unexpected(call->api, &answer);
         return NULL;
     }
-    /* One answer for all causes: Keystone's status would tell which names exist. */
-    log_info("Keystone has refused a sign-in from %s with status %u", client_of(call->api),
-             answer.status);
-    msk_rest_fault(call->api, 401, "%s",
-                   receipt != NULL
-                       ? "Keystone asks for a second factor. Sign in with a token of 'openstack "
-                         "token issue', or with an application credential."
-                       : "Keystone has refused these credentials. Check them, and that the user "
-                         "has a role in that project.");
+    answer_refused(call->api, &auth, &answer);
     return NULL;
 }
 

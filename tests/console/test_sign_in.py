@@ -27,12 +27,15 @@ class PickyKeystone(ModelKeystone):
     def __init__(self):
         super().__init__()
         self.sign_ins, self.revoked = [], []
-        self.status = 401
+        self.status, self.message = 401, "a detail of Keystone"
+        self.knows_api = True
 
     def answer(self, method, path, headers, body):
         if method == "DELETE":
             self.revoked.append(headers["X-Subject-Token"])
             return 204, {}, b""
+        if b'"masakari"' in body and not self.knows_api:
+            return 401, {}, b""
         if method != "POST" or b'"masakari"' in body:
             return super().answer(method, path, headers, body)
         auth = json.loads(body)["auth"]
@@ -40,7 +43,7 @@ class PickyKeystone(ModelKeystone):
         identity = auth["identity"]
         if PASSWORD not in (identity.get("password", {}).get("user", {}).get("password"),
                             f" {identity.get('application_credential', {}).get('secret')} "):
-            return self.status, {}, b'{"error": {"message": "a detail of Keystone"}}'
+            return self.status, {}, json.dumps({"error": {"message": self.message}}).encode()
         self.knows("issued")
         return 201, {"X-Subject-Token": "issued"}, json.dumps(self.token()).encode()
 
@@ -170,6 +173,10 @@ def test_attempts_to_sign_in_are_checked_and_limited():
                      {**guess, "password": "x" * 5000}, {**guess, "method": "totp"}):
             assert attempt(**body)[0] == 400, body
         assert keystone.sign_ins == []
+        keystone.message = "The password is expired and needs to be changed for user: u1."
+        assert "Your password has expired" in attempt(**guess)[2]["error"]["message"]
+        api.wait_log("sign-in of alice", keystone.message)
+        keystone.sign_ins.clear()
         keystone.status = 500
         status, _, answer = attempt(**guess)
         assert status == 503 and keystone.base not in json.dumps(answer)
@@ -180,6 +187,14 @@ def test_attempts_to_sign_in_are_checked_and_limited():
         assert {status for status, _, _ in answers} == {401, 429} and refused[0]["Retry-After"]
         assert len(keystone.sign_ins) == 61 - len(refused)
         assert api.stop() == 0
+
+
+def test_an_old_password_of_the_api_is_named():
+    with PickyKeystone() as keystone, services_of(keystone) as services:
+        keystone.knows_api = False
+        services.api()
+        status, _, answer = services.rest.call("GET", "//ops/v1/caller")
+        assert status == 503 and "[keystone_authtoken]" in str(answer)
 
 
 @contextlib.contextmanager
