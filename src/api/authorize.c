@@ -60,6 +60,15 @@ msk_call_authorize(MskApiCall *call, const char *rule)
     if (msk_call_may(call, rule)) {
         return true;
     }
-    msk_fault(call, 403, "Policy doesn't allow %s to be performed.", rule);
+    const MskToken *token = call->caller.own_token;
+
+    if (token == NULL) {
+        msk_fault(call, 403, "Policy doesn't allow %s to be performed.", rule);
+    } else {
+        msk_fault(call, 403,
+                  "Policy doesn't allow %s to be performed. The token %s has the role %s; use one "
+                  "with another --role of 'masakari-manage token create'.",
+                  rule, token->name, msk_token_role_name(token->role));
+    }
     return false;
 }

@@ -6,6 +6,7 @@
 #include "base/datetime.h"
 #include "base/error.h"
 #include "base/file.h"
+#include "base/text.h"
 #include "checks/results.h"
 #include "manage/commands.h"
 #include "operate/commands/operation.h"
@@ -59,6 +60,22 @@ read_segment(MskCommandCall *call, MskToken *ret, GError **error)
     return name == NULL || segment != NULL;
 }
 
+/* It is no error: the host may be added later, and one with --segment need not be in any. */
+static void
+note_unknown_host(MskStore *store, const MskToken *token)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(MskHost) host = token->host != NULL && token->segment_uuid == NULL
+                                  ? msk_find_host(store, token->host, &error)
+                                  : NULL;
+
+    if (host == NULL && error != NULL && error->domain == MSK_UNKNOWN_NAME) {
+        g_autofree char *line = msk_printable(error->message);
+
+        (void) fprintf(stderr, "Note: the token was created, but %s\n", line); /* only a hint */
+    }
+}
+
 /* Not msk_manage_say(), whose error would repeat the token. A file that exists keeps its owner and
  * its mode. @path: (nullable) NULL for standard output. */
 static bool
@@ -105,6 +122,7 @@ msk_manage_token_create(MskCommandCall *call, GError **error)
     if (result != MSK_STORE_DONE) {
         return msk_command_failed(error);
     }
+    note_unknown_host(call->store, wanted);
     return write_secret(msk_command_option(call, "--output", NULL), wanted->name, secret, error);
 }
 

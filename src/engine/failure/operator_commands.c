@@ -128,11 +128,12 @@ msk_check_failure(const MskHostRecord *status, const char *failure_id, GError **
 
     return g_strcmp0(present, failure_id) == 0 ||
            refuse(status, error,
-                  "%s since the state that this request was made for; nothing was changed. Check "
+                  "%s since the state that this request was made for%s; nothing was changed. Check "
                   "its present state, and decide again",
                   present == NULL      ? "has come back"
                   : failure_id == NULL ? "has gone missing"
-                                       : "has failed anew");
+                                       : "has failed anew",
+                  failure_id != NULL ? ", or the failure_id is mistyped" : "");
 }
 
 /* The host can come back and fail again while a command watches it. */

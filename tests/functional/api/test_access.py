@@ -139,6 +139,9 @@ def test_mistakes_in_the_commands(services):
         done = run(services, "masakari-manage", "token", *arguments)
         assert (done.returncode, done.stdout) == (status, ""), arguments
         assert words in done.stderr, done.stderr
+    for host, is_noted in ("h3", False), ("h33", True):
+        done = services.manage("token", "create", host, "--role", "monitor", "--host", host)
+        assert (f"no segment has a host '{host}'" in done.stderr) == is_noted
     path = services.dir / "h1.token"
     for status in 0, 1:
         done = run(services, "masakari-manage", "token", "create", "h1", "--role", "monitor",
@@ -187,7 +190,7 @@ def test_check_and_the_token_file(services):
             (f"\ufeff{own}\r\n\r\n", None), ("\n", "is empty"),
             (f"token = {own}", "does not hold a token"), ("msk_" + "0" * 48, "is not known"),
             (services.token("h3", "monitor", "h3"), "is that of host h3"),
-            (services.token("r", "reader"), "Policy doesn't allow")]:
+            (services.token("r", "reader"), "The token r has the role reader")]:
         give_monitors(services, content)
         done = run(services, "masakari-instancemonitor", "--check", monitor=True)
         assert (done.returncode == 0) == (words is None), done.stderr

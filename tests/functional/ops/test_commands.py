@@ -301,6 +301,7 @@ def test_a_confirmation_names_the_host_and_its_present_failure():
                 ({"confirm": "cmp1"}, 400, 'lacks "failure_id"'),
                 ({"confirm": "cmp2", "failure_id": present}, 400, "not the name of host cmp1"),
                 ({"confirm": "cmp1", "failure_id": earlier}, 409, "has failed anew"),
+                ({"confirm": "cmp1", "failure_id": present[:-1]}, 409, "failure_id is mistyped"),
                 ({"confirm": "cmp1", "failure_id": None}, 409, "has gone missing")):
             code, message = refusal(site, path, **body)
             assert code == expected and words in message, body
