@@ -5,7 +5,7 @@ import { queryText } from "../api.js";
 import { commandButton } from "../dialog.js";
 import { h } from "../dom.js";
 import { Feed, WorkFeed } from "../feed.js";
-import { ForecastFeed, drawInstances, instanceName, isExcluded, loadButton } from "../forecast.js";
+import { LiveFeed, drawInstances, instanceName, isExcluded, loadButton } from "../forecast.js";
 import { count, moment, number, words } from "../format.js";
 import { drawFinding, drawRemedy, repeats } from "../remedies.js";
 import { drawFailure, drawWork, recentWork } from "../timeline.js";
@@ -46,18 +46,22 @@ function drawCommands(host) {
     }));
 }
 
-/** @param {Host} host @param {boolean} [isDraining] @returns {{tone: Tone, text: string}} */
-function lookOf(host, isDraining) {
+/** @param {Host} host @param {Summary} [summary] @returns {{tone: Tone, text: string}} */
+function lookOf(host, summary) {
+    const tile = summary?.segments.flatMap(({ hosts }) => hosts)
+        .find((one) => one.name === host.name);
     const open = host.findings.filter(({ acknowledged }) => acknowledged === null);
     const finding = /** @type {Level[]} */ (["critical", "problem", "warning"])
         .find((level) => open.some((one) => one.level === level)) ?? null;
 
-    return hostLook({ ...host, missing: host.missing_since !== null, finding, isDraining });
+    return hostLook({ ...host, missing: host.missing_since !== null, finding,
+                      unprotected: tile?.unprotected,
+                      isDraining: summary && drainingHosts(summary).has(host.name) });
 }
 
 /** @param {Host} host @param {Summary} summary @returns {Child} */
 function drawHeading(host, summary) {
-    const { tone, text } = lookOf(host, drainingHosts(summary).has(host.name));
+    const { tone, text } = lookOf(host, summary);
 
     return h("div.head.page-head", { key: "heading" },
         h("div", null, h("h1", null, name(host.name), " ", pill(tone, text)),
@@ -147,7 +151,8 @@ export function openHost({ name: host = "" }) {
     const monitors = new Feed(`monitors${queryText({ host })}`);
     /** @type {Feed<Events>} */
     const events = new Feed(`events${queryText({ host, limit: 8 })}`);
-    const forecast = new ForecastFeed(`what-if${queryText({ host, limit: 1000 })}`);
+    /** @type {LiveFeed<Forecast>} */
+    const forecast = new LiveFeed(`what-if${queryText({ host, limit: 1000 })}`);
     /** @type {HostState | undefined} the host's state when the forecast was first shown */
     let stateOfForecast;
     let forecastMs = 0;
