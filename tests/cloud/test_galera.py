@@ -55,10 +55,10 @@ def test_writers_on_two_nodes_and_the_death_of_one():
                    TIMEOUT, "the user of the database on the second node")
         sync_at_once(sites)
         sites[1].db_sync()
-        for site in sites:
-            site.api()
-        # Before the engines start, as a write may wait only one second for theirs.
+        sites[0].api()
+        # Before the other writers start, as a write may wait only one second for theirs.
         sites[0].rest.segment_with_host("h1")
+        sites[1].api()
         engines = [site.engine() for site in sites]
         with Load([site.rest for site in sites], nova, threads=4) as load:
             wait_until(lambda: conflicts(cluster) > 10 and engines_at_work(second) == 2, TIMEOUT,
