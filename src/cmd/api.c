@@ -242,10 +242,7 @@ start(MskProgram *program, GError **error)
     if (self->store == NULL) {
         return false;
     }
-    self->rest = msk_rest_new(self->config, error);
-    if (self->rest == NULL) {
-        return false;
-    }
+    self->rest = msk_rest_new(self->config);
     self->settings.mounts = msk_rest_mounts(self->rest);
     self->settings.store = self->store;
     self->settings.tokens =

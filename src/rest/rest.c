@@ -22,9 +22,10 @@ static const MskRestRoute *const tables[] = {
 };
 
 struct MskRest {
-    GMutex lock; /* guards config */
+    GMutex lock; /* guards config and store */
     MskConfig *config;
-    MskStore *store;
+    MskConfig *first_config; /* a reload does not change the database */
+    MskStore *store;         /* (nullable) */
     MskViewCache *views;
     MskApiMount mounts[MAX_MOUNTS];
 };
@@ -129,6 +130,23 @@ ref_config(MskRest *self)
     return config;
 }
 
+/* These routes have connections of their own, so that no view holds up a notification. An API that
+ * is never asked for a view opens none. Returns: (nullable) */
+static MskStore *
+open_store(MskRest *self, GError **error)
+{
+    g_autoptr(GMutexLocker) locker = g_mutex_locker_new(&self->lock);
+
+    if (self->store == NULL) {
+        MskStoreOptions options = msk_store_options(self->first_config);
+
+        options.max_connections = IDLE_CONNECTIONS;
+        options.max_overflow = MORE_CONNECTIONS;
+        self->store = msk_store_open(&options, error);
+    }
+    return self->store;
+}
+
 static void
 serve_route(MskApiCall *api, void *data)
 {
@@ -138,12 +156,13 @@ serve_route(MskApiCall *api, void *data)
     MskRestCall call = {.api = api,
                         .route = find_route(api),
                         .config = config,
-                        .store = self->store,
+                        .store = open_store(self, &error),
                         .views = self->views,
                         .tables = tables,
                         .status = 200};
-    json_t *answer =
-        call.route != NULL && admit(api, call.route) ? call.route->handle(&call, &error) : NULL;
+    json_t *answer = call.store != NULL && call.route != NULL && admit(api, call.route)
+                         ? call.route->handle(&call, &error)
+                         : NULL;
 
     if (answer != NULL) {
         msk_call_reply(api, call.status, answer);
@@ -162,17 +181,8 @@ serve_route(MskApiCall *api, void *data)
 }
 
 MskRest *
-msk_rest_new(MskConfig *config, GError **error)
+msk_rest_new(MskConfig *config)
 {
-    MskStoreOptions options = msk_store_options(config);
-
-    options.max_connections = IDLE_CONNECTIONS;
-    options.max_overflow = MORE_CONNECTIONS;
-    MskStore *store = msk_store_open(&options, error);
-
-    if (store == NULL) {
-        return NULL;
-    }
     MskRest *self = g_new0(MskRest, 1);
     const MskApiMount mounts[MAX_MOUNTS] = {
         {MSK_REST_PREFIX, serve_route, self},
@@ -181,8 +191,8 @@ msk_rest_new(MskConfig *config, GError **error)
 
     g_mutex_init(&self->lock);
     self->config = msk_config_ref(config);
+    self->first_config = msk_config_ref(config);
     self->views = msk_view_cache_new();
-    self->store = store;
     memcpy(self->mounts, mounts, sizeof mounts);
     return self;
 }
@@ -192,6 +202,7 @@ msk_rest_free(MskRest *self)
 {
     if (self != NULL && msk_view_cache_free(self->views)) {
         msk_config_unref(self->config);
+        msk_config_unref(self->first_config);
         msk_store_free(self->store);
         g_mutex_clear(&self->lock);
         g_free(self);

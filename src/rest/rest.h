@@ -16,8 +16,7 @@
 
 typedef struct MskRest MskRest;
 
-/** msk_rest_new: @error: as of msk_store_open(). */
-MskRest *msk_rest_new(MskConfig *config, GError **error);
+MskRest *msk_rest_new(MskConfig *config);
 /** msk_rest_free: @self: (nullable) */
 void msk_rest_free(MskRest *self);
 
