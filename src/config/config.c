@@ -133,7 +133,7 @@ msk_config_schema_options(MskConfigSchema *self, size_t *ret_n)
         self->frozen = true;
     }
     *ret_n = self->options->len;
-    return &g_array_index(self->options, const MskOption *, 0);
+    return (void *) self->options->data;
 }
 
 static void
