@@ -359,7 +359,9 @@ msk_config_load(MskConfigSchema *schema, const MskConfigSources *sources, GError
     if (files == NULL) {
         return NULL;
     }
-    (void) msk_config_schema_options(schema, &n_options); /* sorts and freezes it */
+    /* This also sorts and freezes the schema. */
+    const MskOption *const *options = msk_config_schema_options(schema, &n_options);
+
     config = new_config(schema->options, schema->index);
     states = g_new0(State, n_options);
     loader = (Loader){
@@ -369,8 +371,7 @@ msk_config_load(MskConfigSchema *schema, const MskConfigSources *sources, GError
             return NULL;
         }
     }
-    msk_config_find_mistakes(files, &g_array_index(schema->options, const MskOption *, 0),
-                             n_options, notices);
+    msk_config_find_mistakes(files, options, n_options, notices);
     g_ptr_array_add(notices, NULL);
     config->notices = (char **) g_ptr_array_free(g_steal_pointer(&notices), FALSE);
     return g_steal_pointer(&config);
