@@ -36,7 +36,7 @@ tell_admin(MskCheck *self, const MskProblem *problem)
                     "create HOST --role monitor --host HOST"
                   : "give the monitors an account that has only the role masakari_monitor, and "
                     "change the password that they had",
-              "%s, so whoever takes over one of their hosts is an administrator", problem->cause);
+              "%s, so an intruder on one of their hosts is an administrator", problem->cause);
 }
 
 static void

@@ -229,7 +229,7 @@ msk_check_keystone(MskCheck *self)
         msk_found_ok(self->findings, "Keystone", "none is needed, as auth_strategy is token");
     }
     if (strategy != MSK_AUTH_KEYSTONE) {
-        return; /* msk_check_access() tells of noauth2 */
+        return; /* msk_check_access() reports noauth2 */
     }
     g_autoptr(MskKeystoneSession) session = msk_api_auth_session(self->run->config, &error);
     g_autoptr(MskKeystoneToken) token =

@@ -162,8 +162,8 @@ msk_awaits_start(const MskInstanceRecord *record)
            msk_should_run(record, &(MskBackendFacts){0}).verdict == MSK_SHOULD_RUN;
 }
 
-/* A guest that hangs or has panicked still has its process. If that crashes, the hang is over, and
- * the crash is a failure of its own. */
+/* A guest that hangs or has panicked still has its process. If that process crashes, the crash is
+ * a new failure. */
 bool
 msk_is_failed_run_last(const MskInstanceRecord *record)
 {

@@ -47,7 +47,7 @@ MskTokenRole msk_token_role_parse(const char *name);
 
 /** msk_token_is_name: whether it has only ASCII letters, digits and "._-@", and fits. */
 bool msk_token_is_name(const char *name);
-/** msk_token_is_well_formed: whether @secret (nullable) looks like a token of ours. */
+/** msk_token_is_well_formed: whether @secret (nullable) has the format of a masakari-c token. */
 bool msk_token_is_well_formed(const char *secret);
 /** msk_token_digest: Returns: (transfer full) */
 char *msk_token_digest(const char *secret);
