@@ -85,7 +85,7 @@ export const COMMANDS = {
         fields: [{ key: "for", label: "For", choices: [["", "Until it is resumed"], ...HOURS] }] },
     "recovery resume": {
         label: "Resume recovery", rule: "recovery:resume", route: "recovery/resume",
-        effect: "The pause ends. Hosts that are still missing are fenced and evacuated.",
+        effect: "Hosts that are still missing are fenced and evacuated, unless a pause remains.",
         sends: ["segment"] },
     "instance give-up": {
         label: "Give up", rule: "instances:give-up", route: "instances/{instance}/give-up",
@@ -116,8 +116,8 @@ export const COMMANDS = {
         route: "findings/{finding}/unacknowledge", effect: "The finding counts again.",
         sends: ["host"] },
     "monitor forget": {
-        label: "Forget monitors", rule: "monitors:forget", route: "monitors/{host}/forget",
-        effect: "No check-ins are expected from this host any more. A monitor that still runs is " +
+        label: "Forget", rule: "monitors:forget", route: "monitors/{host}/forget",
+        effect: "No check-ins are expected from this monitor any more. If it still runs, it is " +
             "back with its next check-in." },
 };
 

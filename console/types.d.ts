@@ -80,7 +80,7 @@ interface Summary {
     needs: Need[];
     needs_total: number;
     protection: { state: "protected" | "not_verified" | "partial" | "unprotected" | "unknown";
-                  text: string; instances: number | null; protected: number | null };
+                  text: string; protected: number };
     findings: Record<Level | "acknowledged", number>;
     states: Record<HostState, number>;
     segments: Segment[];
@@ -185,6 +185,7 @@ interface Failure {
 
 interface Failures extends Page {
     failures: Failure[];
+    hosts_not_counted: number;
 }
 
 interface WorkStep {
@@ -213,7 +214,7 @@ interface Work {
 
 interface Events extends Page {
     events: { time: Time; kind: string; host: string | null; text: string;
-              caller: { user: string | null; door: string | null } | null }[];
+              caller: { door: string | null } | null }[];
 }
 
 /** The answer to a command. */

@@ -5,9 +5,9 @@ import { queryText } from "../api.js";
 import { commandButton } from "../dialog.js";
 import { h } from "../dom.js";
 import { Feed, WorkFeed } from "../feed.js";
-import { drawInstances, forecastFeed, instanceName, isExcluded, loadButton } from "../forecast.js";
+import { LiveFeed, drawInstances, instanceName, isExcluded, loadButton } from "../forecast.js";
 import { count, moment, number, words } from "../format.js";
-import { drawFinding, drawRemedy } from "../remedies.js";
+import { drawFinding, drawRemedy, repeats } from "../remedies.js";
 import { drawFailure, drawWork, recentWork } from "../timeline.js";
 import {
     address, drainingHosts, fed, hostLook, name, nothing, pill, section, table, time,
@@ -46,18 +46,22 @@ function drawCommands(host) {
     }));
 }
 
-/** @param {Host} host @param {boolean} [isDraining] @returns {{tone: Tone, text: string}} */
-function lookOf(host, isDraining) {
+/** @param {Host} host @param {Summary} [summary] @returns {{tone: Tone, text: string}} */
+function lookOf(host, summary) {
+    const tile = summary?.segments.flatMap(({ hosts }) => hosts)
+        .find((one) => one.name === host.name);
     const open = host.findings.filter(({ acknowledged }) => acknowledged === null);
     const finding = /** @type {Level[]} */ (["critical", "problem", "warning"])
         .find((level) => open.some((one) => one.level === level)) ?? null;
 
-    return hostLook({ ...host, missing: host.missing_since !== null, finding, isDraining });
+    return hostLook({ ...host, missing: host.missing_since !== null, finding,
+                      unprotected: tile?.unprotected,
+                      isDraining: summary && drainingHosts(summary).has(host.name) });
 }
 
 /** @param {Host} host @param {Summary} summary @returns {Child} */
 function drawHeading(host, summary) {
-    const { tone, text } = lookOf(host, drainingHosts(summary).has(host.name));
+    const { tone, text } = lookOf(host, summary);
 
     return h("div.head.page-head", { key: "heading" },
         h("div", null, h("h1", null, name(host.name), " ", pill(tone, text)),
@@ -81,6 +85,13 @@ function drawWait(host) {
             host.reason !== null && h("p", null, h("strong", null, "Waits for: "), host.reason,
                 host.until !== null && ` (until ${moment(host.until)})`),
             drawRemedy(host, [action && { ...action, failure_id: host.failure_id }]));
+}
+
+/** @param {Host} host @returns {Child} */
+function drawFindings({ findings, command }) {
+    const others = findings.filter((finding) => !repeats(finding, command));
+
+    return others.length > 0 && section("Findings", null, others.map(drawFinding));
 }
 
 /** @param {Host} host @returns {Child} */
@@ -119,12 +130,14 @@ function drawForecast(forecast, host, { backend }) {
 function drawMonitors({ monitors }) {
     return monitors.length === 0
         ? nothing("No monitor has checked in from this host, so its protection is not verified.")
-        : h("div.card", null, table(["Monitor", "State", "Last contact", "Version"],
+        : h("div.card", null, table(["Monitor", "State", "Last contact", "Version", ""],
             monitors.map((monitor) => [
                 monitor.monitor,
                 [pill(monitor.state === "ok" ? "done" : "held", words(monitor.state)),
                  monitor.problems.map(({ cause }) => h("p.soft", null, cause))],
-                time(monitor.last_contact), monitor.version])));
+                time(monitor.last_contact), monitor.version,
+                monitor.state !== "ok" && h("span.buttons.end", null, commandButton(
+                    { command: "monitor forget", host: monitor.host, value: monitor.monitor }))])));
 }
 
 /** @param {Record<string, string>} query @returns {View} */
@@ -138,7 +151,8 @@ export function openHost({ name: host = "" }) {
     const monitors = new Feed(`monitors${queryText({ host })}`);
     /** @type {Feed<Events>} */
     const events = new Feed(`events${queryText({ host, limit: 8 })}`);
-    const forecast = forecastFeed(`what-if${queryText({ host, limit: 1000 })}`);
+    /** @type {LiveFeed<Forecast>} */
+    const forecast = new LiveFeed(`what-if${queryText({ host, limit: 1000 })}`);
     /** @type {HostState | undefined} the host's state when the forecast was first shown */
     let stateOfForecast;
     let forecastMs = 0;
@@ -159,7 +173,7 @@ export function openHost({ name: host = "" }) {
         draw: (summary) => fed(record, ({ host: now }) => [
             drawHeading(now, summary),
             drawWait(now),
-            now.findings.length > 0 && section("Findings", null, now.findings.map(drawFinding)),
+            drawFindings(now),
             Boolean(outages.data?.failures.length || planned.data?.length || outages.error) &&
                 section("Recoveries and planned work",
                     h("a", { href: address("recoveries", { host, since: "30d" }) }, "Earlier"),
@@ -167,7 +181,7 @@ export function openHost({ name: host = "" }) {
                         (failure) => drawFailure(failure, { maxInstances: MAX_INSTANCES }))),
                     fed(planned, (work) => work.map((one) => drawWork(one, MAX_INSTANCES)))),
             drawDown(now),
-            section("Instances and what-if", loadButton(forecast, "Try again"), isOutdated(now)
+            section("Instances and what-if", loadButton(forecast, "Refresh"), isOutdated(now)
                 ? nothing("The host's state has changed. Refresh to list its instances again.")
                 : fed(forecast, (answer) => drawForecast(answer, now, summary))),
             section("Monitors", null, fed(monitors, drawMonitors)),

@@ -8,7 +8,9 @@ import threading
 import pytest
 
 from fakes.keystone import ModelKeystone, services_of
+from kit.keystone import PASSWORD as KEYSTONE_PASSWORD, Keystone
 from kit.product.ops import Ops
+from kit.servers.mariadb import MariaDb
 from kit.services import Services
 
 SEGMENT = {"segment": {"name": "forged", "recovery_method": "auto", "service_type": "COMPUTE"}}
@@ -25,12 +27,15 @@ class PickyKeystone(ModelKeystone):
     def __init__(self):
         super().__init__()
         self.sign_ins, self.revoked = [], []
-        self.status = 401
+        self.status, self.message = 401, "a detail of Keystone"
+        self.knows_api = True
 
     def answer(self, method, path, headers, body):
         if method == "DELETE":
             self.revoked.append(headers["X-Subject-Token"])
             return 204, {}, b""
+        if b'"masakari"' in body and not self.knows_api:
+            return 401, {}, b""
         if method != "POST" or b'"masakari"' in body:
             return super().answer(method, path, headers, body)
         auth = json.loads(body)["auth"]
@@ -38,7 +43,7 @@ class PickyKeystone(ModelKeystone):
         identity = auth["identity"]
         if PASSWORD not in (identity.get("password", {}).get("user", {}).get("password"),
                             f" {identity.get('application_credential', {}).get('secret')} "):
-            return self.status, {}, b'{"error": {"message": "a detail of Keystone"}}'
+            return self.status, {}, json.dumps({"error": {"message": self.message}}).encode()
         self.knows("issued")
         return 201, {"X-Subject-Token": "issued"}, json.dumps(self.token()).encode()
 
@@ -114,6 +119,43 @@ def test_keystone_with_a_password_an_application_credential_and_a_token(tab):
         assert PASSWORD.strip() not in api.log.read_text()
 
 
+@pytest.mark.full
+@pytest.mark.timeout(1200)
+def test_a_real_keystone(tab):
+    with MariaDb() as server, Keystone(server) as keystone, Services() as services:
+        keystone.register("masakari", "instance-ha", f"http://127.0.0.1:{services.port}/v1")
+        keystone.user("bob", "admin", "reader")
+        services.options["DEFAULT"]["auth_strategy"] = "keystone"
+        services.options["keystone_authtoken"] = keystone.auth("masakari")
+        services.db_sync()
+        services.api()
+        admin = keystone.admin("GET", "/users?name=admin")["users"][0]["id"]
+        credential = keystone.admin("POST", f"/users/{admin}/application_credentials", {
+            "application_credential": {"name": "console"}})["application_credential"]
+
+        def is_revoked(token):
+            return keystone.call("GET", "/auth/projects", token=token, ok=(401, 404))[0] is None
+
+        tab.open(console_of(services))
+        tab.fill(user="bob", password="wrong")
+        tab.press("Sign in")
+        tab.wait_text("[role=alert]", "Keystone has refused")
+        for fields, buttons in (
+                ({"user": "admin", "password": KEYSTONE_PASSWORD}, 2),
+                ({"user": "admin", "password": KEYSTONE_PASSWORD, "project": ""}, 2),
+                ({"method": "A", "id": credential["id"], "secret": credential["secret"]}, 2),
+                ({"user": "bob", "password": KEYSTONE_PASSWORD}, 1)):
+            tab.open(console_of(services))
+            tab.fill(**fields)
+            tab.press("Sign in")
+            tab.wait_text(".answers", "Is anything down?")
+            assert len(tab.texts("header button")) == buttons, fields
+            token = tab.browser.run("return JSON.parse(Object.values(sessionStorage)[0]).token")
+            assert not is_revoked(token)
+            tab.press("Sign out")
+            tab.wait(lambda: is_revoked(token), "the token to be revoked")
+
+
 def test_attempts_to_sign_in_are_checked_and_limited():
     with keystone_site() as (keystone, services, api):
         keystone.knows(services.rest.token)
@@ -131,6 +173,10 @@ def test_attempts_to_sign_in_are_checked_and_limited():
                      {**guess, "password": "x" * 5000}, {**guess, "method": "totp"}):
             assert attempt(**body)[0] == 400, body
         assert keystone.sign_ins == []
+        keystone.message = "The password is expired and needs to be changed for user: u1."
+        assert "Your password has expired" in attempt(**guess)[2]["error"]["message"]
+        api.wait_log("sign-in of alice", keystone.message)
+        keystone.sign_ins.clear()
         keystone.status = 500
         status, _, answer = attempt(**guess)
         assert status == 503 and keystone.base not in json.dumps(answer)
@@ -141,6 +187,14 @@ def test_attempts_to_sign_in_are_checked_and_limited():
         assert {status for status, _, _ in answers} == {401, 429} and refused[0]["Retry-After"]
         assert len(keystone.sign_ins) == 61 - len(refused)
         assert api.stop() == 0
+
+
+def test_an_old_password_of_the_api_is_named():
+    with PickyKeystone() as keystone, services_of(keystone) as services:
+        keystone.knows_api = False
+        services.api()
+        status, _, answer = services.rest.call("GET", "//ops/v1/caller")
+        assert status == 503 and "[keystone_authtoken]" in str(answer)
 
 
 @contextlib.contextmanager

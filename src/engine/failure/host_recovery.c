@@ -144,9 +144,6 @@ store_fate(MskRecordChange *change, void *data)
     if (msk_is_given_up_since(record, change->host->evidence.missing_since)) {
         return false; /* an earlier give-up was of another failure */
     }
-    if (msk_is_later(record->started_at, change->host->evacuating_at)) {
-        return false; /* it has been started on its own host since the move failed */
-    }
     if (!msk_down_was_lost_with_host(record) || record->state == MSK_DOWN_HOST_STOPPING) {
         msk_note_from_engine(record, MSK_NOTICE_LEFT_BEHIND, fate->failed_at, change->now);
     }
@@ -408,6 +405,28 @@ store_ending(MskRecordChange *change, void *data)
     return true;
 }
 
+/* A flow without the tasks that evacuate leaves that to the operator's programs. What they have not
+ * moved gets a record, so that it is shown as down. */
+static void
+note_unmoved(const MskEvacuation *self)
+{
+    MskRecovery *recovery = self->recovery;
+    MskComputeCall call = msk_recovery_read(recovery);
+    g_autoptr(GPtrArray) instances =
+        recovery->context->host_backend->instances(recovery->context, &call, self->host, NULL);
+
+    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(instances, i);
+
+        if (instance->should_run &&
+            (instance->is_marked || self->settings.evacuate_all_instances)) {
+            (void) MSK_RECOVERY_STORE(recovery, msk_store_note_instance, &recovery->ref,
+                                      recovery->host->uuid, instance->uuid,
+                                      MSK_NOTICE_LEFT_BEHIND); /* the next write fails too */
+        }
+    }
+}
+
 static void
 end_evacuated(MskEvacuation *self)
 {
@@ -421,6 +440,9 @@ end_evacuated(MskEvacuation *self)
                          : has_moves ? "every instance was evacuated"
                                      : "no instance had to be evacuated";
 
+    if (!evacuates) {
+        note_unmoved(self);
+    }
     /* The host is empty whether or not the last hooks succeed. */
     if (msk_recovery_change(self->recovery, store_ending,
                             &(Ending){MSK_INPUT_EVACUATED, reason, self->recovery->has_open_moves},

@@ -3,9 +3,11 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
+#include "engine/libvirt/guest_facts.h"
+#include "engine/libvirt/host_reading.h"
 #include "engine/libvirt/libvirt_survey.h"
-#include "engine/libvirt/run_correction.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/instance_records.h"
 
 #define LOG_NAME "masakari.engine.work"
 #include "base/log.h"
@@ -338,28 +340,6 @@ read_definition(const MskRecoveryContext *context, const MskWorkStep *step, GErr
     return guest != NULL && !guest->saved ? g_strdup(guest->definition) : NULL;
 }
 
-/* A domain from an earlier stay may still show a crash, which must not start the instance.
- * @ret: (out) for the placement. */
-static bool
-settle_old_domain(const MskJob *job, const MskKvmHost *target, const char *uuid, MskLastSeen *ret,
-                  GError **error)
-{
-    const MskServerRef ref = {.uuid = uuid, .host = target->name};
-    const MskRecordScope scope = {.host_uuid = target->uuid, .instance_uuid = uuid};
-    /* If that host does not answer, the definition fails too. */
-    g_autoptr(MskServer) old = msk_compute_get_server(job->context->compute, NULL, &ref, NULL);
-
-    *ret = old != NULL && old->stop_reason == MSK_STOP_FAILURE ? MSK_LAST_SEEN_CRASHED
-                                                               : MSK_LAST_SEEN_OFF;
-    if (msk_records_change(job->context, &job->lease, &scope, msk_outdate_run, NULL, NULL, NULL) ==
-        MSK_STORE_DONE) {
-        return true;
-    }
-    g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                "its record on %s cannot be changed; check the database", target->name);
-    return false;
-}
-
 /* The target gets the definition, then the record follows, and the inventory undefines the source.
  */
 static MskActResult
@@ -368,11 +348,17 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
 {
     const MskRecoveryContext *context = claim->job->context;
     const MskKvmHost *target = msk_kvm_hosts_find_name(&known->hosts, step->target);
+    g_autoptr(MskInstanceRecord) record = NULL;
 
+    if (msk_store_instance_record(context->store, known->home->uuid, step->instance_uuid, &record,
+                                  error) != MSK_STORE_DONE) {
+        return MSK_ACT_REFUSED;
+    }
     /* On its new host it would pass for stopped by its owner. */
-    if (known->placement->wish == MSK_WISH_RUNNING) {
+    if (known->placement->wish != MSK_WISH_STOPPED &&
+        msk_guest_should_run(known->placement, record, NULL) != MSK_SHOULD_STAY_OFF) {
         g_set_error_literal(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                            "it has crashed, and is to run; start it first, or run "
+                            "it has crashed, or is undecided; start it first, or run "
                             "'masakari-manage instance stop'");
         return MSK_ACT_FAILED;
     }
@@ -381,12 +367,6 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
                                              step->instance_uuid) == MSK_TOMBSTONE_EVACUATED) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "its old domain on %s is not undefined yet", target->name);
-        return MSK_ACT_REFUSED;
-    }
-    MskLastSeen last_seen = MSK_LAST_SEEN_OFF;
-
-    if (target != NULL &&
-        !settle_old_domain(claim->job, target, step->instance_uuid, &last_seen, error)) {
         return MSK_ACT_REFUSED;
     }
     g_autofree char *definition = read_definition(context, step, error);
@@ -412,7 +392,6 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
     /* A host that lacks a disk keeps the definition, and has to be cleaned. What is not stored
      * leaves the instance on its source, where the caller finds it. */
     moved->wish = MSK_WISH_STOPPED;
-    moved->last_seen = last_seen;
     MskStoreResult stored =
         result == MSK_ACT_SENT
             ? msk_store_placements_change(context->store, lease, &change, 1, &outage)

@@ -139,6 +139,16 @@ def test_mistakes_in_the_commands(services):
         done = run(services, "masakari-manage", "token", *arguments)
         assert (done.returncode, done.stdout) == (status, ""), arguments
         assert words in done.stderr, done.stderr
+    for host, is_noted in ("h3", False), ("h33", True):
+        done = services.manage("token", "create", host, "--role", "monitor", "--host", host)
+        assert (f"no segment has a host '{host}'" in done.stderr) == is_noted
+    path = services.dir / "h1.token"
+    for status in 0, 1:
+        done = run(services, "masakari-manage", "token", "create", "h1", "--role", "monitor",
+                   "--host", "h1", "--output", str(path))
+        assert (done.returncode, done.stdout, path.stat().st_mode & 0o777) == (status, "", 0o600)
+        assert "of host h1" in run(services, "masakari-manage", "token", "check",
+                                   stdin=path.read_text()).stdout
 
 
 def test_what_the_token_of_a_host_speaks_for(services):
@@ -180,15 +190,26 @@ def test_check_and_the_token_file(services):
             (f"\ufeff{own}\r\n\r\n", None), ("\n", "is empty"),
             (f"token = {own}", "does not hold a token"), ("msk_" + "0" * 48, "is not known"),
             (services.token("h3", "monitor", "h3"), "is that of host h3"),
-            (services.token("r", "reader"), "Policy doesn't allow")]:
+            (services.token("r", "reader"), "The token r has the role reader")]:
         give_monitors(services, content)
         done = run(services, "masakari-instancemonitor", "--check", monitor=True)
         assert (done.returncode == 0) == (words is None), done.stderr
         assert (words or "") in done.stderr and own not in done.stdout + done.stderr
         assert "every user may read" not in done.stdout
+        assert ("accepts the credentials" in done.stdout) == (words is None)
     give_monitors(services, own).chmod(0o644)
     assert "every user may read" in run(services, "masakari-instancemonitor", "--check",
                                         monitor=True).stdout
+
+
+def test_check_says_that_noauth2_checks_no_token(services):
+    services.options["DEFAULT"]["auth_strategy"] = "noauth2"
+    services.api()
+    services.monitor_options["libvirt"]["connection_uri"] = "test:///default"
+    give_monitors(services, "msk_" + "0" * 48)
+    done = run(services, "masakari-instancemonitor", "--check", monitor=True)
+    assert done.returncode == 0 and "has not checked the credentials" in done.stdout
+    assert "accepts" not in done.stdout
 
 
 def test_a_revoked_token_loses_no_notification(services):
@@ -213,7 +234,8 @@ def test_a_revoked_token_loses_no_notification(services):
         see(consul, "h2", FAILED)
         monitor.wait_log(" ERROR ", "the API refuses the token from", "Notifications are kept")
         found = wait_until(lambda: findings(services).get("token_refused"), 120, "the finding", 0.3)
-        assert "uses the revoked token h1" in found["text"]
+        assert "uses the revoked token h1 of host h1" in found["text"]
+        assert found["remedy"].endswith("token create h1 --role monitor --host h1")
         assert services.rest.notifications() == []
 
         give_monitors(services, services.token("h1", "monitor", "h1"))

@@ -99,7 +99,8 @@ def test_each_view_answers_as_described(site):
     ("findings", "findings"),
     ("monitors --host cmp1", "monitors?host=cmp1"),
     ("report --events", "outages?events=true&live=true"),
-    ("report --stored --project shop", "outages?project=shop"),
+    ("report --stored --project shop", "outages?project=shop&live=false"),
+    ("report --instance cache", "outages?instance=cache"),
     ("events --host cmp2 --limit 7", "events?host=cmp2&limit=7&live=true"),
     ("notifications", "notifications?live=true"),
 ])
@@ -138,12 +139,15 @@ def outages(site, **parameters):
 
 def test_outages_of_one_tenant(site):
     shop = {("cmp1", WEB, "shop"), ("cmp2", "db", "shop")}
-    assert outages(site, project="shop") == shop
+    waiting = {("cmp3", "cache", "shop")}
+    # db may have been evacuated to cmp3, and is then down again.
+    assert outages(site, project="shop") - {("cmp3", "db", "shop")} == shop | waiting
+    assert outages(site, instance="cache") == waiting
     assert outages(site, project="shop", host="cmp2") == {("cmp2", "db", "shop")}
     assert outages(site, instance=site.web.upper()) == outages(site, instance=WEB) == {
         ("cmp1", WEB, "shop")}
     assert outages(site, project="nobody") == set()
-    assert ("cmp3", "cache", "shop") in outages(site, project="shop", live=True)
+    assert outages(site, project="shop", live="false") == shop
     answer = site.ops.get("outages", project="shop", events=True)
     assert "mail" not in json.dumps(answer)
     for form in "text", "html":
@@ -175,6 +179,10 @@ def test_events_name_their_caller_and_outlive_their_host(site):
         "host_removed", "masakari-manage", "sold to the Museum")
     assert [one["kind"] for one in site.ops.get("events", host="gone")["events"]] == [
         "host_added", "host_removed"]
+    everything = site.ops.get("events", limit=1000)["events"]
+    by_users = site.ops.get("events", by_users=True, limit=1000)["events"]
+    assert removal in by_users and len(by_users) < len(everything)
+    assert [one["id"] for one in by_users] == [one["id"] for one in everything if one["caller"]]
 
 
 def test_work_has_its_times(site):
