@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "base/read_only.h"
 
 #define STRINGS(...) ((const char *const[]){__VA_ARGS__, NULL})
 #define RABBIT       "oslo_messaging_rabbit"
@@ -359,8 +360,10 @@ read_url(MskBusSettings *self, const MskConfig *config, const char *url, GError 
 {
     const char *text = url != NULL ? url : msk_config_string(config, "DEFAULT", "transport_url");
 
-    /* An empty URL means that there is no broker. */
-    self->url = msk_transport_url_parse(text == NULL || text[0] == '\0' ? "local://" : text, error);
+    /* A consumer would take messages from the services that act. */
+    bool has_broker = text != NULL && text[0] != '\0' && !msk_is_read_only();
+
+    self->url = msk_transport_url_parse(has_broker ? text : "local://", error);
     if (self->url == NULL) {
         g_prefix_error(error, "transport_url: ");
         return false;

@@ -24,6 +24,15 @@ on_output(const char *bytes, size_t length, bool errors, void *data)
     }
 }
 
+/* These are only ever called with arguments that query. */
+static bool
+only_queries(const char *name)
+{
+    static const char *const names[] = {"cibadmin", "corosync-cmapctl", "crm_mon", "sbd", NULL};
+
+    return g_strv_contains(names, name);
+}
+
 GString *
 msk_pacemaker_command(const char *name, const char *const *arguments, GError **error)
 {
@@ -37,6 +46,7 @@ msk_pacemaker_command(const char *name, const char *const *arguments, GError **e
                                                            .arguments = arguments,
                                                            .timeout_ms = TIMEOUT_MS,
                                                            .cancel_fd = -1,
+                                                           .only_queries = only_queries(name),
                                                            .output = on_output,
                                                            .data = &said},
                                             &status);

@@ -77,6 +77,7 @@ options_of(MskAgentOptions *self, const char *agent)
                              .input_length = strlen(input),
                              .timeout_ms = TIMEOUT_MS,
                              .cancel_fd = self->cancel_fd,
+                             .only_queries = true,
                              .output = on_output,
                              .data = metadata};
     int status = 0;

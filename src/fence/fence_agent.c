@@ -129,6 +129,8 @@ msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_output)
                          .timeout_ms = run->device->timeout_s * 1000,
                          .cancel_fd = run->cancel_fd,
                          .merged_errors = true,
+                         .only_queries = run->verb == MSK_FENCE_VERB_STATUS ||
+                                         run->verb == MSK_FENCE_VERB_METADATA,
                          .output = on_output,
                          .data = output};
     int status;

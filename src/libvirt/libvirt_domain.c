@@ -3,6 +3,7 @@
 
 #include "libvirt/daemon_call.h"
 #include "libvirt/libvirt_codes.h"
+#include "libvirt/libvirt_open.h"
 
 #define LOG_NAME "masakari.io.libvirt"
 #include "base/log.h"
@@ -92,7 +93,8 @@ describe_guest(const MskCall *call, virDomainPtr domain)
         return NULL;
     }
     guest->server = describe(call, domain, uuid);
-    char *xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
+    char *xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE |
+                                                msk_libvirt_if_writable(VIR_DOMAIN_XML_SECURE));
 
     guest->definition = g_strdup(xml);
     free(xml); /* libvirt's, allocated by malloc */

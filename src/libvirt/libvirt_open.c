@@ -3,6 +3,7 @@
 
 #define LOG_NAME "masakari.io.libvirt"
 #include "base/log.h"
+#include "base/read_only.h"
 
 #include <glib.h>
 #include <libvirt/virterror.h>
@@ -50,5 +51,11 @@ msk_libvirt_open(const char *uri, unsigned flags)
         .cb = refuse_credentials,
     };
 
-    return virConnectOpenAuth(uri, &auth, flags);
+    return virConnectOpenAuth(uri, &auth, msk_is_read_only() ? flags | VIR_CONNECT_RO : flags);
+}
+
+unsigned
+msk_libvirt_if_writable(unsigned flag)
+{
+    return msk_is_read_only() ? 0 : flag;
 }

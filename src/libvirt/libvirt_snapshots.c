@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "libvirt/daemon_call.h"
+#include "libvirt/libvirt_open.h"
 
 /* @xml: (transfer full) (nullable) libvirt's; NULL with its last error. */
 static bool
@@ -30,9 +31,11 @@ list_snapshots(const MskCallWork *work)
     for (int i = 0; i < n; i++) {
         const MskDomainSnapshot record = {.is_current = virDomainSnapshotIsCurrent(all[i], 0) == 1};
 
-        done = done &&
-               add_record(work, virDomainSnapshotGetXMLDesc(all[i], VIR_DOMAIN_SNAPSHOT_XML_SECURE),
-                          record);
+        done =
+            done && add_record(work,
+                               virDomainSnapshotGetXMLDesc(
+                                   all[i], msk_libvirt_if_writable(VIR_DOMAIN_SNAPSHOT_XML_SECURE)),
+                               record);
         (void) virDomainSnapshotFree(all[i]); /* a local object */
     }
     free(all); /* as above */
@@ -49,7 +52,8 @@ list_checkpoints(const MskCallWork *work)
     for (int i = 0; i < n; i++) {
         done = done &&
                add_record(work,
-                          virDomainCheckpointGetXMLDesc(all[i], VIR_DOMAIN_CHECKPOINT_XML_SECURE),
+                          virDomainCheckpointGetXMLDesc(
+                              all[i], msk_libvirt_if_writable(VIR_DOMAIN_CHECKPOINT_XML_SECURE)),
                           (MskDomainSnapshot){.is_checkpoint = true});
         (void) virDomainCheckpointFree(all[i]); /* a local object */
     }

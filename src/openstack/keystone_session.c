@@ -2,6 +2,7 @@
 #include "openstack/keystone_session.h"
 
 #include "base/error.h"
+#include "base/read_only.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -423,6 +424,11 @@ bool
 msk_keystone_session_call(MskKeystoneSession *self, const MskKeystoneCall *call, MskHttpAnswer *ret,
                           GError **error)
 {
+    if (msk_is_read_only() && !g_str_equal(call->method, "GET")) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_DENIED,
+                    "%s %s was not sent, as this program only observes", call->method, call->path);
+        return false;
+    }
     for (bool is_second = false;; is_second = true) {
         g_autoptr(MskKeystoneToken) token = NULL;
 

@@ -87,6 +87,7 @@ typedef struct {
  * msk_keystone_session_call:
  * @ret: (out) (to be cleared) the answer, of any status; a 401 stays one when a new token is
  *   refused as well.
+ * @error: also %MSK_ERROR_DENIED for any method but GET in a program that is read-only.
  *
  * Adds X-Auth-Token and Accept: application/json. Blocks.
  */

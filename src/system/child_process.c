@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "system/child_process.h"
 
+#include "base/read_only.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -377,7 +379,8 @@ msk_child_process_run(const MskChildRun *run, int *ret_status)
 {
     g_auto(Child) child = {
         .run = run, .pidfd = -1, .guard = -1, .ours = {-1, -1, -1}, .theirs = {-1, -1, -1}};
-    int failed = open_ends(&child) ? spawn(&child) : errno;
+    bool is_allowed = run->only_queries || !msk_is_read_only();
+    int failed = !is_allowed ? EPERM : open_ends(&child) ? spawn(&child) : errno;
     MskChildEnd end = MSK_CHILD_CANCELLED;
     int status;
 

@@ -41,6 +41,7 @@ typedef struct {
     int cancel_fd;      /* the run ends early once this is readable; -1: none */
     bool merged_errors; /* redirect stderr to stdout */
     bool starts_others; /* its children survive its normal exit */
+    bool only_queries;  /* otherwise it is not started by a program that is read-only */
     MskChildOutput output;
     MskChildWatch watch; /* (nullable) */
     void *data;          /* for both callbacks */
