@@ -22,10 +22,7 @@ static const MskSiteKind kvm_hosts = {
     .start_command = "masakari-manage instance start",
     .noauth_remedy = "give each host's monitors a token from 'masakari-manage token create', and "
                      "set [DEFAULT] auth_strategy = token",
-    .segment_remedy = "curl -X PUT -H \"X-Auth-Token: $TOKEN\" -H 'Content-Type: application/json' "
-                      "-H 'OpenStack-API-Version: "
-                      "instance-ha 1.2' "
-                      "-d '{\"segment\": {\"enabled\": true}}' http://API:15868/v1/segments/UUID",
+    .segment_remedy = "masakari-manage segment update SEGMENT --enable",
     .expects_pacemaker = true,
     .no_fence_device = MSK_FINDING_PROBLEM,
     .no_fence_device_risk = "nothing is moved from a host that is not known to be off",

@@ -32,7 +32,8 @@ static const MskReasonType types[MSK_N_REASONS] = {
     [MSK_REASON_NO_SEGMENT] = {"no_segment", MSK_CAUSE_SETUP, "its host is in no segment",
                                "add the host: masakari-manage host add HOST --segment SEGMENT"},
     [MSK_REASON_SEGMENT_DISABLED] = {"segment_disabled", MSK_CAUSE_SETUP,
-                                     "the segment of its host is disabled", "enable the segment"},
+                                     "the segment of its host is disabled",
+                                     "enable it: masakari-manage segment update SEGMENT --enable"},
     [MSK_REASON_MAINTENANCE] =
         {"maintenance", MSK_CAUSE_SETUP, "its host is on maintenance",
          "migrate it, or take the host back: masakari-manage host return HOST"},

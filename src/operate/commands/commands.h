@@ -48,6 +48,7 @@ bool msk_has_engine(MskStore *store, bool *ret, GError **error);
 
 /* inventory_commands.c */
 bool msk_operate_segment_add(MskOperation *op, GError **error);
+bool msk_operate_segment_update(MskOperation *op, GError **error);
 bool msk_operate_segment_remove(MskOperation *op, GError **error);
 bool msk_operate_host_add(MskOperation *op, GError **error);
 bool msk_operate_host_remove(MskOperation *op, GError **error);

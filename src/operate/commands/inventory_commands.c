@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
 /*
- * The commands segment add and remove, host add, remove and maintenance. The values are checked
- * against the schemas of the REST API, and the changes go through api/inventory.h as its own do.
+ * The commands that add, change and remove segments and hosts. The values are checked against the
+ * schemas of the REST API, and the changes go through api/inventory.h as its own do.
  */
 
 #include "operate/commands/commands.h"
@@ -10,6 +10,7 @@
 #include "api/inventory.h"
 #include "api/schemas.h"
 #include "base/error.h"
+#include "base/host_name.h"
 #include "base/text.h"
 #include "engine/host/liveness.h"
 #include "program/compute_new.h"
@@ -74,7 +75,8 @@ refuse_in_use(MskStore *store, const MskSegment *segment, GError **error)
     g_autofree char *uuid = find_open(store, of_segment);
 
     g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                "segment %s cannot be removed while one of its notifications is being processed; "
+                "segment %s cannot be changed or removed while one of its notifications is being "
+                "processed; "
                 "wait for the recovery ('masakari-status watch'), or end it with "
                 "'masakari-manage recovery cancel %s'",
                 segment->name, uuid != NULL ? uuid : "NOTIFICATION");
@@ -150,6 +152,81 @@ msk_operate_segment_add(MskOperation *op, GError **error)
                           segment->recovery_method);
     }
     return result == MSK_STORE_DONE;
+}
+
+/* Sets @value, and its key in @body, if the argument was given. Returns: @field then, or 0. */
+static unsigned
+take_text(const MskOperation *op, const char *key, MskSegmentFields field, char **value,
+          json_t *body)
+{
+    const char *text = msk_operation_text(op, key, NULL);
+
+    if (text == NULL) {
+        return 0;
+    }
+    *value = g_strdup(text);
+    (void) json_object_set_new(body, key, json_string(text)); /* needs only memory */
+    return field;
+}
+
+/* @changes: (out) the new values. Returns: their fields, or 0 after an error. */
+static unsigned
+read_segment_changes(const MskOperation *op, MskSegment *changes, GError **error)
+{
+    json_auto_t *body = json_object();
+    bool disables = msk_operation_flag(op, "disable");
+    unsigned fields =
+        take_text(op, "name", MSK_SEGMENT_NAME, &changes->name, body) |
+        take_text(op, "recovery_method", MSK_SEGMENT_RECOVERY_METHOD, &changes->recovery_method,
+                  body) |
+        take_text(op, "service_type", MSK_SEGMENT_SERVICE_TYPE, &changes->service_type, body) |
+        take_text(op, "description", MSK_SEGMENT_DESCRIPTION, &changes->description, body);
+
+    changes->enabled = msk_operation_flag(op, "enable");
+    if (changes->enabled && disables) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "give --enable or --disable, not both");
+        return 0;
+    }
+    if (fields != 0 &&
+        (!check_length("--description", changes->description, error) ||
+         !check_body(&msk_schema_segment_update_v12, json_pack("{s:O}", "segment", body), error))) {
+        return 0;
+    }
+    fields |= changes->enabled || disables ? MSK_SEGMENT_ENABLED : 0;
+    if (fields == 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "nothing to change; 'masakari-manage segment update --help' lists the options");
+    }
+    return fields;
+}
+
+bool
+msk_operate_segment_update(MskOperation *op, GError **error)
+{
+    const MskInventory inventory = inventory_of(op);
+    g_autoptr(MskSegment) changes = g_new0(MskSegment, 1);
+    unsigned fields = read_segment_changes(op, changes, error);
+    g_autoptr(MskSegment) segment =
+        fields != 0 ? msk_find_segment(op->store, msk_operation_text(op, "segment", ""), error)
+                    : NULL;
+
+    if (segment == NULL) {
+        return false;
+    }
+    changes->uuid = g_strdup(segment->uuid);
+    MskStoreResult result = msk_inventory_segment_update(&inventory, changes, fields, error);
+
+    if (result == MSK_STORE_NAME_TAKEN) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "a segment named %s already exists; choose another name", changes->name);
+    }
+    if (!is_done(op, result, segment, "segment", segment->name, error)) {
+        return false;
+    }
+    msk_operation_say(op, "Segment %s has recovery method %s, and is %s.", changes->name,
+                      changes->recovery_method,
+                      changes->enabled ? "enabled" : "disabled: its failures are not recovered");
+    return true;
 }
 
 /* Nova starts these on their new host, and the engine no longer follows their moves. */
@@ -236,16 +313,11 @@ msk_operate_segment_remove(MskOperation *op, GError **error)
 
 /* Whether Nova, or without OpenStack the configuration, knows a host of this name. */
 static bool
-check_host_exists(MskOperation *op, const char *name, GError **error)
+check_host_exists(MskOperation *op, MskCompute *compute, const char *name, GError **error)
 {
-    g_autofree char *lacks = NULL; /* the failed query repeats it */
-    g_autoptr(MskCompute) compute = msk_compute_new_hosts_only(op->config, &lacks, error);
     MskComputeCall query = {.request_id = op->actor.request_id};
     g_autoptr(GError) cause = NULL;
 
-    if (compute == NULL) {
-        return false;
-    }
     if (msk_compute_find_host(compute, &query, name, &cause)) {
         return true;
     }
@@ -276,39 +348,87 @@ refuse_known_host(MskStore *store, const char *name, GError **error)
                 has_segment ? known->segment->name : "");
 }
 
+/* A host that is named twice counts once. Returns: (transfer full) (nullable) of MskHost */
+static GPtrArray *
+read_new_hosts(const MskOperation *op, GError **error)
+{
+    const json_t *names = json_object_get(op->arguments, "hosts");
+    g_autoptr(GPtrArray) hosts = g_ptr_array_new_with_free_func((GDestroyNotify) msk_host_free);
+    g_autoptr(GHashTable) seen = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+
+        if (!g_hash_table_add(seen, msk_host_name_key(name))) {
+            continue;
+        }
+        MskHost *host = g_new0(MskHost, 1);
+
+        g_ptr_array_add(hosts, host);
+        host->name = g_strdup(name);
+        host->type = g_strdup(msk_operation_text(op, "type", "COMPUTE"));
+        host->control_attributes = g_strdup(msk_operation_text(op, "control_attributes", "SSH"));
+        host->reserved = msk_operation_flag(op, "reserved");
+        if (!check_length("--control-attributes", host->control_attributes, error) ||
+            !check_body(&msk_schema_host_create,
+                        json_pack("{s:{s:s, s:s, s:s}}", "host", "name", host->name, "type",
+                                  host->type, "control_attributes", host->control_attributes),
+                        error)) {
+            return NULL;
+        }
+    }
+    return g_steal_pointer(&hosts);
+}
+
+/* So that a mistake in one name adds none. The refusal of a single host that is in a segment is
+ * left to the inventory, which sends the API's event for it. */
+static bool
+check_new_hosts(MskOperation *op, const GPtrArray *hosts, GError **error)
+{
+    g_autofree char *lacks = NULL; /* the failed query repeats it */
+    g_autoptr(MskCompute) compute = msk_compute_new_hosts_only(op->config, &lacks, error);
+
+    for (unsigned i = 0; compute != NULL && i < hosts->len; i++) {
+        const char *name = ((const MskHost *) hosts->pdata[i])->name;
+        g_autoptr(MskHost) known = NULL;
+
+        if (!check_host_exists(op, compute, name, error)) {
+            return false;
+        }
+        if (hosts->len > 1 &&
+            msk_store_host_get_by_name(op->store, name, &known, NULL) == MSK_STORE_DONE) {
+            refuse_known_host(op->store, name, error);
+            return false;
+        }
+    }
+    return compute != NULL;
+}
+
 bool
 msk_operate_host_add(MskOperation *op, GError **error)
 {
-    g_autoptr(MskHost) host = g_new0(MskHost, 1);
-
-    host->name = g_strdup(msk_operation_text(op, "host", ""));
-    host->type = g_strdup(msk_operation_text(op, "type", "COMPUTE"));
-    host->control_attributes = g_strdup(msk_operation_text(op, "control_attributes", "SSH"));
-    host->reserved = msk_operation_flag(op, "reserved");
-    if (!check_length("--control-attributes", host->control_attributes, error) ||
-        !check_body(&msk_schema_host_create,
-                    json_pack("{s:{s:s, s:s, s:s}}", "host", "name", host->name, "type", host->type,
-                              "control_attributes", host->control_attributes),
-                    error)) {
-        return false;
-    }
     const MskInventory inventory = inventory_of(op);
-    const char *segment_name = msk_operation_text(op, "segment", NULL);
-    g_autoptr(MskSegment) segment = msk_find_segment(op->store, segment_name, error);
+    g_autoptr(GPtrArray) hosts = read_new_hosts(op, error);
+    g_autoptr(MskSegment) segment =
+        hosts != NULL ? msk_find_segment(op->store, msk_operation_text(op, "segment", NULL), error)
+                      : NULL;
 
-    if (segment == NULL || !check_host_exists(op, host->name, error)) {
+    if (segment == NULL || !check_new_hosts(op, hosts, error)) {
         return false;
     }
-    MskStoreResult result = msk_inventory_host_create(&inventory, segment, host, error);
+    for (unsigned i = 0; i < hosts->len; i++) {
+        MskHost *host = g_ptr_array_index(hosts, i);
+        MskStoreResult result = msk_inventory_host_create(&inventory, segment, host, error);
 
-    if (result == MSK_STORE_NAME_TAKEN) {
-        refuse_known_host(op->store, host->name, error);
+        if (result == MSK_STORE_NAME_TAKEN) {
+            refuse_known_host(op->store, host->name, error);
+        }
+        if (!is_done(op, result, segment, "segment", segment->name, error)) {
+            return false;
+        }
+        msk_operation_say(op, "Added %shost %s to segment %s.", host->reserved ? "reserved " : "",
+                          host->name, segment->name);
     }
-    if (!is_done(op, result, segment, "segment", segment->name, error)) {
-        return false;
-    }
-    msk_operation_say(op, "Added %shost %s to segment %s.", host->reserved ? "reserved " : "",
-                      host->name, segment->name);
     return true;
 }
 

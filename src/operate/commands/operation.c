@@ -17,6 +17,7 @@ static const struct {
     bool (*run)(MskOperation *op, GError **error);
 } commands[] = {
     {"segment add", msk_operate_segment_add},
+    {"segment update", msk_operate_segment_update},
     {"segment remove", msk_operate_segment_remove},
     {"host add", msk_operate_host_add},
     {"host remove", msk_operate_host_remove},

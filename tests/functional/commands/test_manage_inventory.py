@@ -61,8 +61,7 @@ def fixture_services():
     with without_openstack() as services:
         services.api()
         done(services, "segment add rack1")
-        done(services, "host add cmp1.a")
-        done(services, "host add cmp1.b")
+        assert done(services, "host add cmp1.a cmp1.b cmp1.a").count("Added host") == 2
         yield services
 
 
@@ -91,6 +90,13 @@ def test_bad_input_is_explained_and_changes_nothing(services):
         ("host add cmp9 --segment rack1", 1, "neither in [libvirt] host_uris"),
         ("host add cmp1.a --segment rack2", 1, "host cmp1.a is already in segment rack1"),
         ("host add cmp2.a --segment rack1 --type K/V", 2, "field/attribute type"),
+        ("host add cmp2.a cmp9 --segment rack1", 1, "cannot add host cmp9"),
+        ("host add cmp2.a CMP1.b --segment rack2", 1, "is already in segment rack1"),
+        ("segment update rack1", 2, "nothing to change"),
+        ("segment update rack1 --enable --disable", 2, "not both"),
+        ("segment update rack1 --name RACK2", 1, "a segment named RACK2 already exists"),
+        ("segment update rack1 --recovery-method fast", 2, "'auto', 'reserved_host'"),
+        ("segment update rack9 --disable", 1, "no segment 'rack9'"),
         ("segment add Rack1", 1, "a segment named Rack1 already exists"),
         ("segment add rack3 --recovery-method fast", 2, "'auto', 'reserved_host'"),
         ("segment add rack3 --description " + "x" * 65536, 2, "longer than 65535 bytes"),
@@ -103,10 +109,23 @@ def test_bad_input_is_explained_and_changes_nothing(services):
     assert inventory(services) == before
 
 
+def test_an_update_changes_only_what_it_names(services):
+    def segment():
+        one, = services.rest.get("/segments")["segments"]
+        return [one[key] for key in ("name", "recovery_method", "description", "enabled")]
+
+    assert "is disabled" in done(services, "segment update RACK1 --disable --description cold")
+    assert segment() == ["rack1", "auto", "cold", False]
+    done(services, "segment update rack1 --name row1 --recovery-method rh_priority")
+    assert segment() == ["row1", "rh_priority", "cold", False]
+    done(services, "segment update row1 --enable")
+    assert segment() == ["row1", "rh_priority", "cold", True]
+
+
 def test_a_segment_in_use_is_not_changed(services):
     notification = Reports(services.rest).report("cmp1.a")
     before = inventory(services)
-    for line in "host remove cmp1.a", "segment remove rack1 --yes":
+    for line in "host remove cmp1.a", "segment remove rack1 --yes", "segment update rack1 --name a":
         result = manage(services, line)
         assert result.returncode == 1 and f"recovery cancel {notification}" in result.stderr
     assert inventory(services) == before
