@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/datetime.h"
 
+#include <string.h>
+
 enum { MAX_TEXT_BYTES = 64, DAY_S = 24 * 3600 };
 
 /* The years 1 to 9999, which is the range of GDateTime and of Python's datetime. */
@@ -255,21 +257,37 @@ msk_datetime_format_sql(int64_t time_us)
     return format(time_us, ' ');
 }
 
+/* Returns: the length of the unit in seconds, or 0. */
+static int
+seconds_of_unit(char unit)
+{
+    static const char letters[] = "smhdw";
+    static const int seconds[] = {1, 60, 3600, DAY_S, 7 * DAY_S};
+    const char *found = unit != '\0' ? strchr(letters, g_ascii_tolower(unit)) : NULL;
+
+    return found != NULL ? seconds[found - letters] : 0;
+}
+
 bool
 msk_duration_parse(const char *text, int64_t *ret_us)
 {
-    enum { MAX_S = 50 * 365 * DAY_S };
-    static const struct {
-        const char *unit;
-        int seconds;
-    } units[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", DAY_S}, {"w", 7 * DAY_S}};
-    char *end = NULL;
-    uint64_t count = g_ascii_isdigit(*text) ? g_ascii_strtoull(text, &end, 10) : 0;
+    static const char digits[] = "0123456789";
+    const double longest_s = 50.0 * 365 * DAY_S;
+    double total_s = 0;
 
-    for (size_t i = 0; end != NULL && i < G_N_ELEMENTS(units); i++) {
-        if (g_ascii_strcasecmp(end, units[i].unit) == 0 &&
-            count <= (uint64_t) (MAX_S / units[i].seconds)) {
-            *ret_us = (int64_t) count * units[i].seconds * G_USEC_PER_SEC;
+    while (g_ascii_isdigit(*text)) {
+        const char *unit = text + strspn(text, digits);
+
+        if (unit[0] == '.' && g_ascii_isdigit(unit[1])) {
+            unit += 1 + strspn(unit + 1, digits);
+        }
+        total_s += g_ascii_strtod(text, NULL) * seconds_of_unit(*unit);
+        if (seconds_of_unit(*unit) == 0 || total_s > longest_s) {
+            return false;
+        }
+        text = unit + 1;
+        if (*text == '\0') {
+            *ret_us = (int64_t) (total_s * G_USEC_PER_SEC + 0.5);
             return true;
         }
     }

@@ -51,6 +51,6 @@ void msk_datetime_write(const MskDatetimeParts *parts, char separator, char *tex
 /** msk_datetime_write_rest: like msk_datetime_format_rest(), into a buffer. */
 void msk_datetime_write_rest(int64_t time_us, char *text);
 
-/** msk_duration_parse: a number and a unit, such as "90s", "30m", "2h", "7d" or "1w"; at most 50
+/** msk_duration_parse: numbers with units, such as "90s", "1.5h", "1h30m", "7d" or "1w"; at most 50
  *  years. @ret_us: untouched unless it is one. */
 bool msk_duration_parse(const char *text, int64_t *ret_us);

@@ -113,6 +113,28 @@ test_dates_are_those_of_the_calendar(void)
     }
 }
 
+static void
+test_durations(void)
+{
+    static const struct {
+        const char *text;
+        int64_t seconds; /* -1: it is refused */
+    } cases[] = {
+        {"90s", 90},     {"2H", 7200}, {"1w", 604800}, {"1.5h", 5400}, {"0.1d", 8640},
+        {"1h30m", 5400}, {"0s", 0},    {"", -1},       {"90", -1},     {"h", -1},
+        {"1h30", -1},    {"1,5h", -1}, {"1.h", -1},    {"1e3s", -1},   {"0x1d", -1},
+        {"-1h", -1},     {"2h ", -1},  {"1ms", -1},    {"9999w", -1},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        int64_t duration_us = -G_USEC_PER_SEC;
+
+        g_test_message("'%s'", cases[i].text);
+        g_assert_cmpint(msk_duration_parse(cases[i].text, &duration_us), ==, cases[i].seconds >= 0);
+        g_assert_cmpint(duration_us, ==, cases[i].seconds * G_USEC_PER_SEC);
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -121,5 +143,6 @@ main(int argc, char **argv)
     g_test_add_func("/datetime/sql_form", test_sql_form);
     g_test_add_func("/datetime/dates_are_those_of_the_calendar",
                     test_dates_are_those_of_the_calendar);
+    g_test_add_func("/datetime/durations", test_durations);
     return g_test_run();
 }
