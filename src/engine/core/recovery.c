@@ -324,8 +324,10 @@ add_event(MskRecovery *self, MskEvent *event, const char *task, MskProgressState
     self->last_event_us = event->at_us = MAX(g_get_real_time(), self->last_event_us + 1);
     if (task != NULL) {
         MskTaskProgress *row = msk_flow_progress_task(self->progress, task);
+        const char *upstream_text = msk_event_get(event, "progress_text");
 
-        msk_task_progress_add(row, event->at_us, progress, text);
+        msk_task_progress_add(row, event->at_us, progress,
+                              upstream_text != NULL ? upstream_text : text);
         row->state = state;
     }
     g_ptr_array_add(self->progress->new_events, event);

@@ -146,13 +146,35 @@ msk_attempt_note_result(MskAttempt *self, MskOutageResult result, const char *re
     self->recovery->outage_end = (MskOutageEnd){result, reason, {g_get_real_time()}};
 }
 
+static void
+end_skipped(MskAttempt *self, MskOutageResult result, const char *why)
+{
+    msk_attempt_note_result(self, result, why);
+    (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_FINISHED, true,
+                            "skipped: the instance is not to be restarted", NULL);
+}
+
 void
 msk_attempt_skip(MskAttempt *self, MskOutageResult result, const char *why)
 {
     msk_attempt_event(self, MSK_EVENT_SKIPPED, why);
-    msk_attempt_note_result(self, result, why);
-    (void) msk_recovery_end(self->recovery, MSK_NOTIFICATION_FINISHED, true,
-                            "skipped: the instance is not to be restarted", NULL);
+    end_skipped(self, result, why);
+}
+
+/* Upstream's progress text misspells the key, in which letter case matters. */
+static void
+skip_unmarked(MskAttempt *self)
+{
+    const char *key = self->recovery->context->settings->ha_enabled_key;
+    g_autofree char *why =
+        g_strdup_printf("it lacks the metadata %s=True", key != NULL ? key : "HA_Enabled");
+    g_autofree char *progress =
+        g_strdup_printf("Skipping recovery for instance: %s as it is not Ha_Enabled", self->uuid);
+
+    msk_recovery_event(self->recovery, MSK_EVENT_SKIPPED,
+                       MSK_DETAILS("reason", why, "name", self->server->name, "instance_project",
+                                   self->server->project, "progress_text", progress));
+    end_skipped(self, MSK_OUTAGE_LEFT_DOWN, g_intern_string(why));
 }
 
 static void
@@ -406,7 +428,7 @@ msk_attempt_decide(MskAttempt *self)
         bool has_answered = msk_attempt_read_record(self);
 
         if (!is_enabled(self)) {
-            msk_attempt_skip(self, MSK_OUTAGE_LEFT_DOWN, "it is not Ha_Enabled");
+            skip_unmarked(self);
             return MSK_VERDICT_ENDED;
         }
         MskObserved observed = has_answered ? observe(self) : MSK_OBSERVED_UNKNOWN;

@@ -21,8 +21,9 @@
 #define DAY_AND_TIME "%-d %b %Y, %H:%M:%S"
 #define MIN_WIDTH    0.6 /* percent, so that a step that took no time is visible */
 
+/* The bar of an outage is downtime, so it is never green. */
 static const char *const outage_classes[MSK_N_OUTAGE_STATES] = {
-    [MSK_OUTAGE_IS_DOWN] = "failed",    [MSK_OUTAGE_IS_BACK] = "done",
+    [MSK_OUTAGE_IS_DOWN] = "failed",    [MSK_OUTAGE_IS_BACK] = "back",
     [MSK_OUTAGE_IS_LEFT_DOWN] = "held", [MSK_OUTAGE_IS_DROPPED] = "ignored",
     [MSK_OUTAGE_IS_UNKNOWN] = "held",
 };
@@ -65,7 +66,7 @@ static const char style[] =
     ".pill{font-size:.82rem;font-weight:600;white-space:nowrap;color:var(--c);border:1.5px solid "
     "var(--c);border-radius:99px;padding:.05rem .65rem}"
     ".done{--c:var(--done)}.running{--c:var(--running)}.held{--c:var(--held)}"
-    ".failed{--c:var(--failed)}.ignored{--c:var(--ignored)}.step{--c:var(--step)}"
+    ".failed{--c:var(--failed)}.ignored{--c:var(--ignored)}.step,.back{--c:var(--step)}"
     ".tone{color:var(--c)}"
     "table{width:100%;border-collapse:collapse;table-layout:fixed;margin-top:.75rem}"
     "th,td{text-align:left;vertical-align:top;padding:.28rem 0;font-weight:400}"

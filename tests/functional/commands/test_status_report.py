@@ -135,9 +135,10 @@ def test_a_page_tells_what_happened(browser, tmp_path):
 
         # Each instance that is back has a bar that is seen, and ends after it begins.
         bars = browser.run(
-            "return [...document.querySelectorAll('rect.done')].map(bar => "
+            "return [...document.querySelectorAll('rect.back')].map(bar => "
             "[bar.getBoundingClientRect().width, bar.getBoundingClientRect().right])")
         assert len(bars) == 3 and all(width >= 2 and right < 1280 for width, right in bars), bars
+        assert browser.run("return document.querySelectorAll('rect.done').length") == 0
 
         one, = failures(site, "--notification", host).values()
         assert results(one) == {HOSTILE: "back", "web": "back"}
@@ -179,7 +180,7 @@ def test_instances_that_were_left_alone_are_not_back():
         config = site.services.config_file()
         assert "<b>1<small> of 2</small></b>instances back" in report(config)
         assert report(config, "--format", "text").startswith("1 instance was left down, and may")
-        for uuid, result, why in ((unmarked, "left_down", "it is not Ha_Enabled"),
+        for uuid, result, why in ((unmarked, "left_down", "it lacks the metadata HA_Enabled=True"),
                                   (elsewhere, "not_needed", "it is on another host")):
             outage, = failures(site, "--notification", uuid)["crash", "cmp1"]["instances"]
             assert (outage["result"], outage["running_at"]) == (result, None)
