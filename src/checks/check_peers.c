@@ -236,12 +236,17 @@ msk_check_keystone(MskCheck *self)
         session != NULL ? msk_keystone_session_token(session, until_us, &error) : NULL;
 
     if (token == NULL) {
+        const char *remedy =
+            error->code == MSK_ERROR_UNAVAILABLE
+                ? "check that Keystone runs and can be reached at that URL; without it the API "
+                  "refuses everybody"
+                : "correct [keystone_authtoken], without which the API refuses everybody";
+
         msk_found(self->findings,
                   MSK_AS(error->code == MSK_ERROR_DENIED ? MSK_FOUND_PASSWORD_REFUSED
                                                          : MSK_FOUND_KEYSTONE_UNREACHABLE,
                          .object = "keystone_authtoken"),
-                  "correct [keystone_authtoken], without which the API refuses everybody", "%s",
-                  error->message);
+                  remedy, "%s", error->message);
     } else {
         msk_found_ok(self->findings, "Keystone", "it takes the account of [keystone_authtoken]");
     }

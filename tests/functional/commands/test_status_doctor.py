@@ -285,6 +285,13 @@ def test_a_broker_and_a_keystone_that_take_nobody():
     one(lines, "OK", "Nova")
 
 
+def test_a_keystone_that_does_not_answer_is_no_mistake_in_the_options():
+    with ModelNova() as nova, ModelNova() as away, site_of(nova, "cmp1", "cmp2") as site:
+        with_keystone(site, away)
+        away.fault("token", "cut_before", times=99)
+        one(doctor(site.services)[1], "PROBLEM", "Keystone", "remedy: check that Keystone runs")
+
+
 def test_a_check_that_hangs_ends_no_other():
     with ModelNova() as nova, site_of(nova, "cmp1", "cmp2", fenced=("cmp1",)) as site:
         nova.fault("services", "hang", times=9)
