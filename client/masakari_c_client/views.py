@@ -64,7 +64,8 @@ class Host(Show):
 class WhatIf(List):
     """Forecast what would happen to the instances if hosts failed together"""
     route, member = "what-if", "instances"
-    options = (Option("host", "The hosts that fail", nargs="+", metavar="<host>"), IGNORE_LAPSES)
+    options = (Option("host", "The hosts that fail", nargs="*", metavar="<host>"),
+               Option("--segment", "Let all hosts of this segment fail together"), IGNORE_LAPSES)
     columns = ("name", "host", "outcome", "target", "text")
 
 

@@ -6,6 +6,7 @@
 #include "engine/core/host_backend.h"
 #include "engine/plan/planner.h"
 #include "program/operator_context.h"
+#include "store/tables/host_rows.h"
 
 #include <string.h>
 
@@ -23,6 +24,7 @@ struct MskInstanceNames {
     GHashTable *names;          /* by uuid */
     GHashTable *projects;       /* the same */
     GHashTable *asked;          /* the names of the hosts that were listed in this round */
+    bool has_gap;               /* a query has failed, or was left out */
     int64_t round_mono_us;
     int64_t waited_us;
 };
@@ -93,8 +95,11 @@ may_ask(MskInstanceNames *self, const char *host)
         self->waited_us = 0;
         g_hash_table_remove_all(self->asked);
     }
-    return self->waited_us < MAX_WAIT_US && g_hash_table_size(self->asked) < MAX_ASKED &&
-           g_hash_table_add(self->asked, g_strdup(host));
+    if (self->waited_us >= MAX_WAIT_US || g_hash_table_size(self->asked) >= MAX_ASKED) {
+        self->has_gap = true;
+        return false;
+    }
+    return g_hash_table_add(self->asked, g_strdup(host));
 }
 
 GPtrArray *
@@ -117,6 +122,7 @@ msk_instance_names_list(MskInstanceNames *self, const char *host)
         found = context->host_backend->instances(context, &query, host, &error);
     }
     self->waited_us += msk_now_us() - start_us + (found == NULL ? MAX_WAIT_US : 0);
+    self->has_gap = self->has_gap || found == NULL;
     msk_instance_names_add(self, found);
     return g_steal_pointer(&found);
 }
@@ -138,12 +144,41 @@ msk_instance_names_project(const MskInstanceNames *self, const char *uuid)
     return g_hash_table_lookup(self->projects, uuid);
 }
 
-const char *
-msk_instance_names_nearest(const MskInstanceNames *self, const char *name)
+static gboolean
+is_named(G_GNUC_UNUSED void *uuid, void *name, void *wanted)
 {
+    return g_str_equal(name, wanted);
+}
+
+/* Returns: whether it is known afterwards if an instance has that name. */
+static bool
+search_hosts(MskInstanceNames *self, const char *name)
+{
+    void *wanted = (void *) (uintptr_t) name; /* only read */
+    g_autoptr(GPtrArray) hosts = NULL;
+
+    if (self->config == NULL || self->store == NULL ||
+        msk_store_host_list(self->store, NULL, NULL, &hosts, NULL) != MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; g_hash_table_find(self->names, is_named, wanted) == NULL; i++) {
+        if (i == hosts->len || self->has_gap) {
+            return !self->has_gap;
+        }
+        GPtrArray *listed = msk_instance_names_list(self, ((MskHost *) hosts->pdata[i])->name);
+
+        g_clear_pointer(&listed, g_ptr_array_unref);
+    }
+    return true;
+}
+
+const char *
+msk_instance_names_nearest(MskInstanceNames *self, const char *name)
+{
+    bool is_certain = search_hosts(self, name);
     g_autoptr(GList) known = g_hash_table_get_values(self->names);
     const char *nearest = NULL;
-    size_t least = MAX_TYPOS + 1;
+    size_t least = is_certain ? MAX_TYPOS + 1 : 1;
 
     for (const GList *one = known; one != NULL; one = one->next) {
         size_t distance = g_str_equal(one->data, name) ? 0 : msk_edit_distance(one->data, name);

@@ -43,9 +43,9 @@ const char *msk_instance_names_find(MskInstanceNames *self, const char *uuid, co
 /** msk_instance_names_project: queries nothing. Returns: (nullable) (owned by @self) its ID. */
 const char *msk_instance_names_project(const MskInstanceNames *self, const char *uuid);
 
-/** msk_instance_names_nearest: Returns: (nullable) (owned by @self) the known name that is @name,
- * or of which @name may be a typo. */
-const char *msk_instance_names_nearest(const MskInstanceNames *self, const char *name);
+/** msk_instance_names_nearest: lists hosts until it finds @name. Blocks. Returns: (nullable) (owned
+ *  by @self) @name if an instance has it. If all hosts were listed and none has, a similar name. */
+const char *msk_instance_names_nearest(MskInstanceNames *self, const char *name);
 
 /** msk_instance_names_label: Returns: (transfer full) the name by msk_quoted(), or else @uuid. */
 char *msk_instance_names_label(MskInstanceNames *self, const char *uuid, const char *host);

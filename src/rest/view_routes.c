@@ -56,8 +56,8 @@ const MskRestRoute msk_rest_view_routes[] = {
 
     VIEW("instances", "instances", msk_view_instances,
          {"host", "segment", "unprotected", "ignore_lapses"}, .list = "instances", .is_live = true),
-    VIEW("what-if", "what_if", msk_view_what_if, {"host", "ignore_lapses"}, .list = "instances",
-         .is_live = true),
+    VIEW("what-if", "what_if", msk_view_what_if, {"host", "segment", "ignore_lapses"},
+         .list = "instances", .is_live = true),
     VIEW("findings", "findings", msk_view_findings, {"host", "segment"}, .list = "findings"),
     VIEW("monitors", "monitors", msk_view_monitors, {"host", "segment"}, .list = "monitors"),
 

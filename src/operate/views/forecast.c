@@ -441,17 +441,37 @@ msk_forecast_view_json(const MskForecastView *self)
 
 /* ---- what-if ----------------------------------------------------------------------------- */
 
-/* Returns: (transfer container) (nullable) (element-type MskTarget) */
+static void
+fail_host(MskTarget *host, GPtrArray *failed)
+{
+    host->is_failed = true;
+    if (!g_ptr_array_find(failed, host, NULL)) {
+        g_ptr_array_add(failed, host);
+    }
+}
+
+/* @names, @segment: (nullable) Returns: (transfer container) (nullable) (element-type MskTarget) */
 static GPtrArray *
-fail_hosts(MskSurvey *survey, const GPtrArray *names, GError **error)
+fail_hosts(MskSurvey *survey, const GPtrArray *names, const MskSegment *segment, GError **error)
 {
     g_autoptr(GPtrArray) known = g_ptr_array_new();
     g_autoptr(GPtrArray) hosts = g_ptr_array_new();
 
     for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
-        g_ptr_array_add(known, ((MskTarget *) g_ptr_array_index(survey->cloud.hosts, i))->name);
+        MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
+
+        g_ptr_array_add(known, host->name);
+        if (segment != NULL && g_strcmp0(host->segment_uuid, segment->uuid) == 0) {
+            fail_host(host, hosts);
+        }
     }
-    for (unsigned i = 0; i < names->len; i++) {
+    if (segment != NULL && hosts->len == 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "what-if: segment %s has no hosts; add them with 'masakari-manage host add'",
+                    segment->name);
+        return NULL;
+    }
+    for (unsigned i = 0; names != NULL && i < names->len; i++) {
         const char *typed = g_ptr_array_index(names, i);
         const char *name = g_hash_table_contains(survey->by_name, typed)
                                ? typed
@@ -466,12 +486,7 @@ fail_hosts(MskSurvey *survey, const GPtrArray *names, GError **error)
                         shown);
             return NULL;
         }
-        MskTarget *host = msk_survey_host(survey, name);
-
-        host->is_failed = true;
-        if (!g_ptr_array_find(hosts, host, NULL)) {
-            g_ptr_array_add(hosts, host);
-        }
+        fail_host(msk_survey_host(survey, name), hosts);
     }
     return g_steal_pointer(&hosts);
 }
@@ -502,12 +517,17 @@ plan_failure(MskForecastView *self, GPtrArray *hosts)
 bool
 msk_forecast_view_read_what_if(const MskViewQuery *query, MskForecastView *self, GError **error)
 {
-    if (query->hosts == NULL) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID, "what-if needs at least one host");
+    g_autoptr(MskSegment) segment = NULL;
+
+    if (query->hosts == NULL && query->segment == NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "what-if needs at least one host, or %ssegment", msk_view_dashes(query));
         return false;
     }
-    if (!load_hosts(self, query, MSK_SURVEY_FAILED, error) ||
-        (self->failed = fail_hosts(self->survey, query->hosts, error)) == NULL ||
+    if ((query->segment != NULL &&
+         (segment = msk_find_segment(query->store, query->segment, error)) == NULL) ||
+        !load_hosts(self, query, MSK_SURVEY_FAILED, error) ||
+        (self->failed = fail_hosts(self->survey, query->hosts, segment, error)) == NULL ||
         !read_cloud(self, query, error)) {
         return false;
     }

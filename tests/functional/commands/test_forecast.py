@@ -209,7 +209,7 @@ def test_arguments_and_options_that_cannot_be_used():
         site.segment_of("auto", "cmp1", "cmp2")
         nova.boot("cmp1", "web")
         assert what_if(site.services, "CMP1", "cmp1")[0] == 0
-        for arguments, words in ((("what-if",), "HOST is missing"),
+        for arguments, words in ((("what-if",), "at least one host, or --segment"),
                                  (("what-if", "cmp3"), "no segment has a host 'cmp3'"),
                                  (("instances", "cmp1"), "unexpected argument")):
             done = run_status(site.services, *arguments)

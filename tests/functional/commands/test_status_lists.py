@@ -11,6 +11,7 @@ from functional.commands.test_manage_inventory import done
 from functional.recovery.test_records import fail_for_lack_of_room
 from kit.host import wait_until
 from kit.product.doctor import doctor, one
+from kit.product.forecast import what_if
 from kit.product.recovery_site import Site, site_with
 
 HOSTILE = "web; remedy: touch RAN\x1b[2J\x9b\u202e"
@@ -169,6 +170,30 @@ def test_an_outage_is_listed_once(stranded):
 def test_a_mistyped_instance_gets_a_hint(stranded):
     assert "named wbe. Did you mean web?" in status(stranded, "events", "--instance", "wbe").stdout
     assert "Check the name" in status(stranded, "notifications", "--instance", "unheard").stdout
+
+
+def test_an_instance_that_has_never_failed_is_no_typo():
+    with ModelNova() as nova, site_with(nova) as site:
+        site.report("cmp1", nova.boot("cmp1", "web1"))
+        nova.boot("cmp2", "web2")
+        said = status(site, "notifications", "--instance", "web2").stdout
+        assert said == "No notification matches.\n"
+        assert "Did you mean" in status(site, "notifications", "--instance", "web3").stdout
+        nova.fault("servers", "status", times=100)
+        assert "Did you mean" not in status(site, "notifications", "--instance", "web2").stdout
+
+
+def test_all_hosts_of_a_segment_fail_together():
+    with ModelNova() as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2", name="rack1")
+        site.segment_of("auto", "cmp3", name="rack2")
+        site.segment_of("auto", name="empty")
+        for host in nova.hosts:
+            nova.boot(host, f"on-{host}")
+        _, verdicts = what_if(site.services, "--segment", "rack1")
+        assert {name: verdict["target"] for name, verdict in verdicts.items()} == {
+            "on-cmp1": "cmp3", "on-cmp2": "cmp3"}
+        assert "has no hosts" in status(site, "what-if", "--segment", "empty").stderr
 
 
 def test_a_dead_host_shows_before_its_failure_is_on_record():

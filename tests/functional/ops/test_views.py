@@ -2,6 +2,7 @@
 """The GET routes below /ops/v1, on one site to which much has happened. kit.product.ops checks each
 answer against the OpenAPI description."""
 import json
+import shlex
 
 import jsonschema
 import pytest
@@ -96,6 +97,7 @@ def test_each_view_answers_as_described(site):
     ("work --host cmp4", "work?host=cmp4"),
     ("instances --unprotected", "instances?unprotected=true"),
     ("what-if cmp1 --ignore-lapses", "what-if?host=cmp1&ignore_lapses=true"),
+    ("what-if --segment 'rack 1'", "what-if?segment=rack%201"),
     ("findings", "findings"),
     ("monitors --host cmp1", "monitors?host=cmp1"),
     ("report --events", "outages?events=true&live=true"),
@@ -105,7 +107,7 @@ def test_each_view_answers_as_described(site):
     ("notifications", "notifications?live=true"),
 ])
 def test_a_command_and_its_route_give_the_same_json(site, words, target):
-    printed = json.loads(run_status(site.services, *words.split(), "--json").stdout)
+    printed = json.loads(run_status(site.services, *shlex.split(words), "--json").stdout)
     answer = site.ops.get(target)
     for key in "next_marker", "note":
         answer.pop(key, None)
