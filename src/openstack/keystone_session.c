@@ -13,9 +13,11 @@
 #define TOKENS          "/auth/tokens" /* behind Keystone's URL */
 
 struct MskKeystoneSession {
-    char *options;    /* "[api]" or "[DEFAULT] os_privileged_user_*", for messages */
-    char *url_option; /* "[api] auth_url", for messages */
-    char *user;       /* "user 'x'", for messages */
+    char *options;              /* "[api]" or "[DEFAULT] os_privileged_user_*", for messages */
+    char *url_option;           /* "[api] auth_url", for messages */
+    char *user;                 /* "user 'x'", for messages */
+    const char *refusal_advice; /* (static) */
+    const char *trust_advice;   /* (static) (nullable) */
     char *auth_url;
     char *token_request; /* JSON with the secrets */
     MskHttpClient *http;
@@ -30,6 +32,28 @@ struct MskKeystoneSession {
     GError *failure;     /* (nullable) of the last one */
 };
 
+static void
+name_options(MskKeystoneSession *self, const MskKeystoneAuth *auth)
+{
+    self->trust_advice = auth->trust_advice;
+    if (auth->origin != NULL) {
+        self->options = g_strdup(auth->origin);
+        self->url_option = g_strdup_printf("the URL in %s", auth->origin);
+    } else if (auth->prefix != NULL) {
+        self->options = g_strdup_printf("[%s] %s*", auth->section, auth->prefix);
+        self->url_option = g_strdup_printf("[%s] %sauth_url", auth->section, auth->prefix);
+    } else {
+        self->options = g_strdup_printf("[%s]", auth->section);
+        self->url_option = g_strdup_printf("[%s] auth_url", auth->section);
+    }
+    self->refusal_advice =
+        g_str_equal(auth->auth_type, "v3applicationcredential")
+            ? "; check its ID and its secret, and whether it has expired or was deleted"
+        : auth->origin != NULL
+            ? "; check the user name, password, domains and project"
+            : "; check the user name, password, domains and project in those options";
+}
+
 MskKeystoneSession *
 msk_keystone_session_new(const MskKeystoneAuth *auth, const MskHttpClientOptions *http,
                          GError **error)
@@ -40,10 +64,7 @@ msk_keystone_session_new(const MskKeystoneAuth *auth, const MskHttpClientOptions
         return NULL;
     }
     self = g_new0(MskKeystoneSession, 1);
-    self->options = auth->prefix != NULL ? g_strdup_printf("[%s] %s*", auth->section, auth->prefix)
-                                         : g_strdup_printf("[%s]", auth->section);
-    self->url_option =
-        g_strdup_printf("[%s] %sauth_url", auth->section, auth->prefix != NULL ? auth->prefix : "");
+    name_options(self, auth);
     self->user = msk_keystone_auth_who(auth);
     self->auth_url = msk_http_url_trim(auth->auth_url);
     self->token_request = msk_keystone_auth_body(auth);
@@ -73,6 +94,24 @@ msk_keystone_session_free(MskKeystoneSession *self)
     g_free(self);
 }
 
+static bool
+send_request(MskKeystoneSession *self, const MskHttpClientRequest *request, MskHttpAnswer *ret,
+             GError **error)
+{
+    g_autoptr(GError) cause = NULL;
+
+    if (msk_http_client_send(self->http, request, ret, &cause)) {
+        return true;
+    }
+    if (cause->code == MSK_ERROR_DENIED && self->trust_advice != NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_DENIED, "%s; %s", cause->message,
+                    self->trust_advice);
+    } else {
+        g_propagate_error(error, g_steal_pointer(&cause));
+    }
+    return false;
+}
+
 /* ---- where Keystone's v3 API is ------------------------------------------------------------- */
 
 /* If Keystone returns no version document, the v3 URL is derived from auth_url. */
@@ -90,7 +129,7 @@ discover_v3(MskKeystoneSession *self, int64_t deadline_mono_us, GError **error)
     if (g_str_has_suffix(msk_http_url_path(self->auth_url), "/v3")) {
         return g_strdup(self->auth_url);
     }
-    if (!msk_http_client_send(self->http, &request, &answer, error)) {
+    if (!send_request(self, &request, &answer, error)) {
         return NULL;
     }
     if (answer.status >= 500) {
@@ -133,7 +172,7 @@ msk_keystone_session_send_tokens(MskKeystoneSession *self, const MskHttpClientRe
     MskHttpClientRequest addressed = *request;
 
     addressed.url = url;
-    return url != NULL && msk_http_client_send(self->http, &addressed, ret, error);
+    return url != NULL && send_request(self, &addressed, ret, error);
 }
 
 /* ---- requesting a token --------------------------------------------------------------------- */
@@ -192,7 +231,7 @@ set_refusal(MskKeystoneSession *self, const char *v3_url, const char *url,
 
     if (answer->status == 401 || answer->status == 403) {
         code = MSK_ERROR_DENIED;
-        advice = g_strdup("; check the user name, password, domains and project in those options");
+        advice = g_strdup(self->refusal_advice);
     } else if (answer->status == 400) {
         code = MSK_ERROR_INVALID;
         advice = g_strdup("; check those options");
@@ -222,7 +261,7 @@ request_token(MskKeystoneSession *self, int64_t deadline_mono_us, GError **error
                                           .body = self->token_request,
                                           .deadline_mono_us = deadline_mono_us};
 
-    if (!msk_http_client_send(self->http, &request, &answer, error)) {
+    if (!send_request(self, &request, &answer, error)) {
         return NULL;
     }
     if (answer.status != 201 && answer.status != 200) {
@@ -417,7 +456,7 @@ call_with_token(MskKeystoneSession *self, const MskKeystoneCall *call,
                                           .fresh_connection = call->fresh_connection,
                                           .ret_sent = call->ret_sent};
 
-    return msk_http_client_send(self->http, &request, ret, error);
+    return send_request(self, &request, ret, error);
 }
 
 bool

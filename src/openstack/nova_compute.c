@@ -12,7 +12,7 @@ free_compute(MskCompute *compute)
 }
 
 MskCompute *
-msk_nova_compute_new(MskConfig *config, GError **error)
+msk_nova_compute_new_on(MskNovaLink *link)
 {
     static const MskNovaClient client = {
         .get_service = msk_nova_api_get_service,
@@ -53,14 +53,17 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .set_paused = msk_nova_api_set_paused,
         .nova = &client,
     };
-    MskNovaLink *link = msk_nova_link_new(config, error);
-    MskNovaCompute *self = NULL;
+    MskNovaCompute *self = g_new0(MskNovaCompute, 1);
 
-    if (link == NULL) {
-        return NULL;
-    }
-    self = g_new0(MskNovaCompute, 1);
     self->head = MSK_COMPUTE(&driver);
     self->link = link;
     return &self->head;
+}
+
+MskCompute *
+msk_nova_compute_new(MskConfig *config, GError **error)
+{
+    MskNovaLink *link = msk_nova_link_new(config, error);
+
+    return link != NULL ? msk_nova_compute_new_on(link) : NULL;
 }

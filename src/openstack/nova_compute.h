@@ -6,7 +6,9 @@
  * moves them. See compute.h.
  */
 
-#include "compute/compute.h"
+#include "openstack/nova_link.h"
 
 /** msk_nova_compute_new: @error: as of msk_compute_new(). Returns: (transfer full) */
 MskCompute *msk_nova_compute_new(MskConfig *config, GError **error);
+/** msk_nova_compute_new_on: @link: (transfer full) Returns: (transfer full) */
+MskCompute *msk_nova_compute_new_on(MskNovaLink *link);

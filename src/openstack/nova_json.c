@@ -197,8 +197,8 @@ static void
 set_hosts_of_servers_hidden(GError **error)
 {
     g_set_error(error, MSK_ERROR, MSK_ERROR_DENIED,
-                "Nova does not show the hosts of the servers; the account of "
-                "[DEFAULT] os_privileged_user_name needs the role admin");
+                "Nova does not show the hosts of the servers; the account needs the role admin, "
+                "or the rule os_compute_api:os-extended-server-attributes");
 }
 
 MskServer *

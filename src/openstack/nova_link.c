@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "openstack/keystone_session.h"
 #include "openstack/nova_json.h"
 
 #define USER_AGENT         "masakari-c/" MSK_VERSION
@@ -13,9 +12,9 @@
 #define INTERFACE          "publicURL"
 
 struct MskNovaLink {
-    MskConfig *config;
     MskKeystoneSession *session;
     char **catalog_info; /* type, name and interface */
+    char *region;        /* (nullable) */
     const char *interfaces[2];
     MskKeystoneFilter filter;
     int64_t timeout_us;
@@ -101,9 +100,9 @@ msk_nova_link_add_options(MskConfigSchema *schema)
 }
 
 static const char *
-string(const MskNovaLink *self, const char *name)
+string(const MskConfig *config, const char *name)
 {
-    const char *value = msk_config_string(self->config, "DEFAULT", name);
+    const char *value = msk_config_string(config, "DEFAULT", name);
 
     return value == NULL || *value == '\0' ? NULL : value;
 }
@@ -128,66 +127,112 @@ msk_nova_link_lacks(MskConfig *config)
     return NULL;
 }
 
-static bool
-open_session(MskNovaLink *self, GError **error)
+static int64_t
+call_timeout_us(const MskConfig *config)
 {
-    const char *project = string(self, "os_privileged_user_tenant");
+    return msk_config_int(config, "nova", "call_timeout") * G_USEC_PER_SEC;
+}
+
+MskHttpClientOptions
+msk_nova_link_http_options(MskConfig *config)
+{
+    return (MskHttpClientOptions){
+        .user_agent = USER_AGENT,
+        .cafile = string(config, "nova_ca_certificates_file"),
+        .insecure = msk_config_bool(config, "DEFAULT", "nova_api_insecure"),
+        .connect_timeout_ms = CONNECT_TIMEOUT_MS,
+        .timeout_ms = (unsigned) (call_timeout_us(config) / 1000),
+        .max_answer_bytes = MAX_ANSWER_BYTES,
+        .max_connections = MAX_IDLE,
+    };
+}
+
+static MskKeystoneSession *
+open_session(MskConfig *config, GError **error)
+{
+    const char *project = string(config, "os_privileged_user_tenant");
     MskKeystoneAuth auth = {
         .section = "DEFAULT",
         .prefix = "os_privileged_user_",
         .scope_option = "os_system_scope",
         .auth_type = "password",
-        .auth_url = string(self, "os_privileged_user_auth_url"),
-        .username = string(self, "os_privileged_user_name"),
-        .password = string(self, "os_privileged_user_password"),
-        .user_domain_name = string(self, "os_user_domain_name"),
+        .auth_url = string(config, "os_privileged_user_auth_url"),
+        .username = string(config, "os_privileged_user_name"),
+        .password = string(config, "os_privileged_user_password"),
+        .user_domain_name = string(config, "os_user_domain_name"),
         .project_name = project,
-        .project_domain_name = project == NULL ? NULL : string(self, "os_project_domain_name"),
-        .system_scope = string(self, "os_system_scope"),
+        .project_domain_name = project == NULL ? NULL : string(config, "os_project_domain_name"),
+        .system_scope = string(config, "os_system_scope"),
     };
-    MskHttpClientOptions http = {
-        .user_agent = USER_AGENT,
-        .cafile = string(self, "nova_ca_certificates_file"),
-        .insecure = msk_config_bool(self->config, "DEFAULT", "nova_api_insecure"),
-        .connect_timeout_ms = CONNECT_TIMEOUT_MS,
-        .timeout_ms = (unsigned) (self->timeout_us / 1000),
-        .max_answer_bytes = MAX_ANSWER_BYTES,
-        .max_connections = MAX_IDLE,
-    };
+    MskHttpClientOptions http = msk_nova_link_http_options(config);
 
-    self->session = msk_keystone_session_new(&auth, &http, error);
-    return self->session != NULL;
+    return msk_keystone_session_new(&auth, &http, error);
+}
+
+/* @session, @catalog_info: (transfer full) */
+static MskNovaLink *
+new_link(const MskConfig *config, MskKeystoneSession *session, char **catalog_info,
+         const char *region)
+{
+    MskNovaLink *self = g_new0(MskNovaLink, 1);
+
+    g_mutex_init(&self->mutex);
+    self->session = session;
+    self->timeout_us = call_timeout_us(config);
+    self->catalog_info = catalog_info;
+    self->region = g_strdup(region);
+    self->interfaces[0] = catalog_info[2];
+    self->filter = (MskKeystoneFilter){
+        .type = catalog_info[0],
+        .name = *catalog_info[1] == '\0' ? NULL : catalog_info[1],
+        .region = self->region,
+        .interfaces = self->interfaces,
+    };
+    return self;
 }
 
 MskNovaLink *
 msk_nova_link_new(MskConfig *config, GError **error)
 {
-    g_autoptr(MskNovaLink) self = g_new0(MskNovaLink, 1);
-    GError *reason = NULL;
-
-    g_mutex_init(&self->mutex);
-    self->config = msk_config_ref(config);
-    self->timeout_us = msk_config_int(config, "nova", "call_timeout") * G_USEC_PER_SEC;
-    self->catalog_info = msk_keystone_parse_catalog_info(
-        msk_config_string(config, "DEFAULT", "nova_catalog_admin_info"), &reason);
-    if (self->catalog_info == NULL) {
-        g_propagate_prefixed_error(error, reason, "[DEFAULT] nova_catalog_admin_info: ");
-        return NULL;
-    }
-    self->interfaces[0] = self->catalog_info[2];
-    self->filter = (MskKeystoneFilter){
-        .type = self->catalog_info[0],
-        .name = *self->catalog_info[1] == '\0' ? NULL : self->catalog_info[1],
-        .region = string(self, "os_region_name"),
-        .interfaces = self->interfaces,
-    };
+    g_auto(GStrv) catalog_info = msk_keystone_parse_catalog_info(
+        msk_config_string(config, "DEFAULT", "nova_catalog_admin_info"), error);
     g_autofree char *lacks = msk_nova_link_lacks(config);
 
+    if (catalog_info == NULL) {
+        g_prefix_error(error, "[DEFAULT] nova_catalog_admin_info: ");
+        return NULL;
+    }
     if (lacks != NULL) {
         g_set_error_literal(error, MSK_ERROR, MSK_ERROR_INVALID, lacks);
         return NULL;
     }
-    return open_session(self, error) ? g_steal_pointer(&self) : NULL;
+    MskKeystoneSession *session = open_session(config, error);
+
+    return session != NULL ? new_link(config, session, g_steal_pointer(&catalog_info),
+                                      string(config, "os_region_name"))
+                           : NULL;
+}
+
+MskNovaLink *
+msk_nova_link_new_on(MskConfig *config, MskKeystoneSession *session, const char *region,
+                     const char *interface)
+{
+    g_autoptr(GStrvBuilder) catalog_info = g_strv_builder_new();
+
+    g_strv_builder_add_many(catalog_info, "compute", "", interface, NULL);
+    return new_link(config, session, g_strv_builder_end(catalog_info), region);
+}
+
+MskKeystoneSession *
+msk_nova_link_session(const MskNovaLink *self)
+{
+    return self->session;
+}
+
+const MskKeystoneFilter *
+msk_nova_link_filter(const MskNovaLink *self)
+{
+    return &self->filter;
 }
 
 void
@@ -199,7 +244,7 @@ msk_nova_link_free(MskNovaLink *self)
     msk_keystone_session_free(self->session);
     g_strfreev(self->catalog_info);
     g_mutex_clear(&self->mutex);
-    msk_config_unref(self->config);
+    g_free(self->region);
     g_free(self);
 }
 

@@ -13,8 +13,7 @@
 
 #include "base/error.h"
 #include "compute/compute.h"
-#include "net/http_client.h"
-#include "openstack/keystone_token.h"
+#include "openstack/keystone_session.h"
 
 typedef struct MskNovaLink MskNovaLink;
 
@@ -41,6 +40,17 @@ char *msk_nova_link_lacks(MskConfig *config);
 /** msk_nova_link_new: @error: %MSK_ERROR_INVALID with the option that is missing or invalid. Sends
  * no request. Returns: (transfer full) */
 MskNovaLink *msk_nova_link_new(MskConfig *config, GError **error);
+
+/** msk_nova_link_new_on: with another account than that of @config.
+ *  @session: (transfer full) @region: (nullable) Returns: (transfer full) */
+MskNovaLink *msk_nova_link_new_on(MskConfig *config, MskKeystoneSession *session,
+                                  const char *region, const char *interface);
+/** msk_nova_link_http_options: for such a session. Returns: a value that borrows from @config. */
+MskHttpClientOptions msk_nova_link_http_options(MskConfig *config);
+
+/* For the other services of the same cloud. Both are (owned by @self). */
+MskKeystoneSession *msk_nova_link_session(const MskNovaLink *self);
+const MskKeystoneFilter *msk_nova_link_filter(const MskNovaLink *self);
 
 /** msk_nova_link_free: @self: (nullable) */
 void msk_nova_link_free(MskNovaLink *self);

@@ -26,8 +26,19 @@ ask_placement(MskCompute *compute, const MskHypervisor *hypervisor, const char *
 {
     g_autofree char *id = g_uri_escape_string(hypervisor->id, NULL, false);
     g_autofree char *path = g_strdup_printf("/resource_providers/%s/%s", id, subject);
+    g_autoptr(GError) cause = NULL;
 
-    return msk_nova_link_ask_placement(msk_nova_link_of(compute), path, timeout_us, ret, error);
+    if (msk_nova_link_ask_placement(msk_nova_link_of(compute), path, timeout_us, ret, &cause)) {
+        return true;
+    }
+    /* Unlike Nova, Placement does not say which rule has refused. */
+    if (cause->code == MSK_ERROR_DENIED) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_DENIED,
+                    "%s (rule placement:resource_providers:%s:list)", cause->message, subject);
+    } else {
+        g_propagate_error(error, g_steal_pointer(&cause));
+    }
+    return false;
 }
 
 bool

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 operate_views = files(
+  'assess/assessment.c',
+  'assess/remote_segments.c',
   'history/history.c',
   'history/history_entries.c',
   'history/history_events.c',

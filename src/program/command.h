@@ -45,6 +45,9 @@ struct MskCommand {
     const char *summary; /* a short line for the list of commands, without a full stop */
     const char *help;    /* (nullable) the sentences that follow it in the command's own help */
     const char *example; /* (nullable) what follows the name; NULL if the name alone is one */
+    /* It reads only the configuration files that are named, and opens no log: those of the machine
+     * may be another installation's. */
+    bool is_standalone;
     bool (*run)(MskCommandCall *call, GError **error);
 };
 

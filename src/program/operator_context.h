@@ -15,5 +15,8 @@ typedef struct MskOperatorContext {
  *  @error: %MSK_ERROR_INVALID names an option. */
 MskOperatorContext *msk_operator_context_new(MskConfig *config, MskStore *store,
                                              MskEventNotifier *events, GError **error);
+/** msk_operator_context_new_on: one without a database. @compute: (transfer full) */
+MskOperatorContext *msk_operator_context_new_on(MskConfig *config, MskCompute *compute,
+                                                GError **error);
 void msk_operator_context_free(MskOperatorContext *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskOperatorContext, msk_operator_context_free)

@@ -51,10 +51,18 @@ static const MskOption program_options[] = {
              "running work to finish. 0 waits without limit."},
 };
 
+static bool
+is_standalone(const MskProgram *self)
+{
+    return self->line.command != NULL && self->line.command->is_standalone;
+}
+
 static GArray *
 config_places(const MskProgram *self)
 {
-    return msk_program_places(&self->args, self->spec->project, self->spec->name);
+    return is_standalone(self)
+               ? g_array_ref(self->args.config)
+               : msk_program_places(&self->args, self->spec->project, self->spec->name);
 }
 
 void
@@ -424,6 +432,11 @@ prepare(MskProgram *self, GError **error)
     self->config = load_config(self, error);
     if (self->config == NULL) {
         return false;
+    }
+    if (is_standalone(self)) {
+        msk_log_set_level(MSK_LOG_WARNING);
+        log_notices(self, self->config);
+        return true;
     }
     self->log = msk_log_output_new(self->config, self->spec->name, msk_journal_send, error);
     if (self->log == NULL) {

@@ -3,7 +3,7 @@ system_dependencies = [config_dep, dependency('libsystemd', version: '>=252')]
 system = static_library('system',
   'block_device.c', 'child_process.c', 'journal.c', 'machine.c', 'mounts.c', 'rados.c',
   'pidfd.c', 'qemu_process.c', 'service_manager.c',
-  'systemd_unit.c',
+  'systemd_unit.c', 'terminal.c',
   include_directories: inc, dependencies: system_dependencies)
 system_dep = declare_dependency(link_with: system, dependencies: system_dependencies)
 

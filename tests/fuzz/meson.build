@@ -21,6 +21,7 @@ fuzz_targets = {
   'life_memory': monitor_dep,
   'log_mask': config_dep,
   'nova_answer': openstack_dep,
+  'openrc': config_dep,
   'oslo_config': config_dep,
   'policy': config_dep,
   'process_list': monitor_dep,

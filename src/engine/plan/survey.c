@@ -2,6 +2,7 @@
 #include "engine/plan/survey.h"
 
 #include "engine/core/should_run.h"
+#include "base/error.h"
 #include "base/host_name.h"
 #include "cluster/cib_devices.h"
 #include "cluster/crm_mon.h"
@@ -80,6 +81,7 @@ void
 msk_survey_add_gap(MskSurvey *self, const char *what, const GError *error)
 {
     g_ptr_array_add(self->gaps, g_strdup_printf("%s: %s", what, error->message));
+    self->was_refused = self->was_refused || g_error_matches(error, MSK_ERROR, MSK_ERROR_DENIED);
 }
 
 /* ---- hosts ------------------------------------------------------------------------------- */

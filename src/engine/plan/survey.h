@@ -33,6 +33,7 @@ typedef struct MskSurvey {
     GPtrArray *groups;   /* MskGroup */
     GPtrArray *findings; /* MskFinding: none unless msk_survey_load_lapses() has read them */
     GPtrArray *gaps;     /* char *: what could not be read, for operators */
+    bool was_refused;    /* one of these, as the account lacks a right */
 } MskSurvey;
 
 typedef struct {

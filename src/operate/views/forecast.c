@@ -43,12 +43,9 @@ backend_failed(const MskViewQuery *query, GError **error)
     return false;
 }
 
-static bool
-load_hosts(MskForecastView *self, const MskViewQuery *query, MskSurveyScope scope, GError **error)
+static void
+begin(MskForecastView *self, MskSurveyScope scope)
 {
-    MskStore *store = query->store;
-
-    self->ignores_lapses = query->ignores_lapses;
     self->survey = msk_survey_new(scope);
     self->silent = g_hash_table_new(NULL, NULL);
     self->sources = g_hash_table_new(NULL, NULL);
@@ -56,6 +53,15 @@ load_hosts(MskForecastView *self, const MskViewQuery *query, MskSurveyScope scop
     self->down = msk_down_list_new();
     self->engines = msk_history_new();
     self->notes = g_ptr_array_new_with_free_func(g_free);
+}
+
+static bool
+load_hosts(MskForecastView *self, const MskViewQuery *query, MskSurveyScope scope, GError **error)
+{
+    MskStore *store = query->store;
+
+    begin(self, scope);
+    self->ignores_lapses = query->ignores_lapses;
     self->opened = msk_operator_context_new(query->config, store, NULL, error);
     if (self->opened == NULL) {
         return backend_failed(query, error);
@@ -611,4 +617,49 @@ msk_view_instances(const MskViewQuery *query, GError **error)
 
     return msk_forecast_view_read_instances(query, &self, error) ? msk_forecast_view_json(&self)
                                                                  : NULL;
+}
+
+/* ---- without a database ------------------------------------------------------------------ */
+
+static void
+assume_one_segment(MskSurvey *survey)
+{
+    char name[] = "all";
+    MskSegment segment = {.uuid = name, .name = name, .enabled = true};
+
+    for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
+        const MskTarget *found = g_ptr_array_index(survey->cloud.hosts, i);
+        const MskHost host = {.uuid = found->name,
+                              .name = found->name,
+                              .failover_segment_id = segment.uuid,
+                              .segment = &segment};
+
+        (void) msk_survey_add_host(survey, &host, MSK_HOST_IN_SERVICE);
+    }
+}
+
+bool
+msk_forecast_view_read_without_records(MskOperatorContext *opened, const GPtrArray *hosts,
+                                       MskForecastView *self, GError **error)
+{
+    begin(self, MSK_SURVEY_ALL);
+    self->opened = opened;
+    self->hosts.troubled = g_ptr_array_new();
+    self->basis.verified = g_hash_table_new(g_str_hash, g_str_equal);
+    for (unsigned i = 0; hosts != NULL && i < hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(hosts, i);
+
+        (void) msk_survey_add_host(
+            self->survey, host, host->on_maintenance ? MSK_HOST_MAINTENANCE : MSK_HOST_IN_SERVICE);
+    }
+    if (!msk_survey_read(self->survey, &opened->context, error)) {
+        return false;
+    }
+    if (hosts == NULL) {
+        assume_one_segment(self->survey);
+    }
+    self->verdicts = msk_forecast_each_host(&self->survey->cloud);
+    self->segments = msk_forecast_segments(&self->survey->cloud, self->verdicts);
+    g_array_sort(self->verdicts, compare_names);
+    return true;
 }

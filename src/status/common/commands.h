@@ -10,6 +10,7 @@
 
 #include "program/command.h"
 
+bool msk_status_assess(MskCommandCall *call, GError **error);
 bool msk_status_doctor(MskCommandCall *call, GError **error);
 bool msk_status_events(MskCommandCall *call, GError **error);
 bool msk_status_findings(MskCommandCall *call, GError **error);

@@ -107,6 +107,25 @@ static const MskCommand commands[] = {
      .help = "The exit status is 1 if not all would.",
      .example = "cmp1 cmp2",
      .run = msk_status_what_if},
+    {.name = "assess",
+     .arguments = {"[FILE]"},
+     .options = {{"--os-cloud NAME", "The entry of clouds.yaml"},
+                 {"--os-region-name REGION", "The region to assess"},
+                 {"--os-interface public|internal|admin", "Which endpoints of the catalog to use"},
+                 {"--os-cacert FILE", "The CA that has signed the cloud's certificates"},
+                 {"--insecure", "Do not verify the cloud's certificates"},
+                 {"--ignore-segments",
+                  "Take all compute hosts as one segment, even if Masakari runs"},
+                 {"--all", "Also list the instances that would come back"},
+                 {"--json", "Print JSON, for scripts"}},
+     .summary = "Assess a cloud from an openrc file or clouds.yaml alone",
+     .help =
+         "Says which instances would survive the loss of each host. It needs no database or "
+         "configuration, and changes nothing. FILE is an openrc file, which is not executed, "
+         "or a clouds.yaml; without it the OS_* variables are used, as by the openstack client.",
+     .example = "admin-openrc.sh",
+     .is_standalone = true,
+     .run = msk_status_assess},
     {.name = "doctor",
      .options = {{"--only cluster|host|instancemonitor",
                   "As root and without masakari.conf, check only Pacemaker's quorum and fence "
@@ -174,11 +193,10 @@ static const MskCommand commands[] = {
 
 static const MskCommandSet command_set = {
     .commands = commands,
-    .exit_statuses =
-        "  0    success\n"
-        "  1    doctor: there are warnings; what-if: not all instances would come back\n"
-        "  2    something has to be changed, or the arguments cannot be used\n"
-        "  255  the command failed, for example because the database is unreachable",
+    .exit_statuses = "  0    success\n"
+                     "  1    doctor: warnings; assess, what-if: not all instances would come back\n"
+                     "  2    something has to be changed, or the arguments cannot be used\n"
+                     "  255  the command failed, for example because the database is unreachable",
 };
 
 static int

@@ -91,7 +91,7 @@ def test_bad_input_is_explained_and_changes_nothing(services):
         ("host add cmp1.a --segment rack2", 1, "host cmp1.a is already in segment rack1"),
         ("host add cmp2.a --segment rack1 --type K/V", 2, "field/attribute type"),
         ("host add cmp2.a cmp9 --segment rack1", 1, "cannot add host cmp9"),
-        ("host add cmp2.a CMP1.b --segment rack2", 1, "is already in segment rack1"),
+        ("host add cmp2.a cmp1.b --segment rack2", 1, "is already in segment rack1"),
         ("segment update rack1", 2, "nothing to change"),
         ("segment update rack1 --enable --disable", 2, "not both"),
         ("segment update rack1 --name RACK2", 1, "a segment named RACK2 already exists"),

@@ -53,4 +53,4 @@ def test_the_page_of_masakari_status_has_its_options():
     options = set(re.findall(r"--[a-z-]+", said))
     page = (ROOT / "docs/reference/status.md").read_text(encoding="utf-8")
     assert "--since" in options
-    assert options == set(re.findall(r"--(?!name|property|is_|on_)[a-z][a-z-]+", page))
+    assert options == set(re.findall(r"--(?!config-file|name|property|is_|on_)[a-z][a-z-]+", page))
