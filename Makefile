@@ -15,7 +15,7 @@ STAGE      := check
 
 .DEFAULT_GOAL := help
 .PHONY: help help-all deps all demo quick check check-full stages lint bench bench-peer \
-        bench-console bench-release bench-scale docs docs-site dist image role install clean
+        bench-console bench-release bench-scale docs docs-site dist packages image role install clean
 
 # $(call list,MARK): the targets whose rule has a comment that begins with MARK.
 list = sed -n 's/^\([a-z-]*\):.* $(1) \(.*\)/\1|\2/p' Makefile | \
@@ -33,7 +33,7 @@ help-all: ## list all targets and variables
 	@echo 'conda-forge into $$MSK_PROGRAMS, by default build/programs (tools/programs.txt).'
 
 deps: ### install the packages that the other targets need, and do nothing else (root)
-	@$(PACKAGES) build demo test cloud cluster chain role bare packages container lint docs bench
+	@$(PACKAGES) build demo test cloud cluster chain role bare deb packages container lint docs bench
 	@$(PROGRAMS)
 	@echo 'All packages are installed.'
 
@@ -116,6 +116,10 @@ dist: ### the release as BUILD/masakari-c-VERSION.tar.xz: the same commit, the s
 	git -c tar.umask=0022 archive --format=tar --prefix=$$release/ HEAD | xz -T1 -6 >$(BUILD)/$$release.tar.xz && \
 	echo "$(BUILD)/$$release.tar.xz"
 
+packages: ## the Debian packages for this machine's release, in BUILD/packages/RELEASE
+	@$(PACKAGES) build deb
+	@deploy/packages/build-debs "$(BUILD)/packages"
+
 image: ## the container images, with buildah or podman; takes BASE, IMAGE and IMAGE_PACKAGES
 ifeq ($(IMAGE_PACKAGES),)
 	@deploy/container/build "$$($(MAKE) --silent --no-print-directory dist)"
@@ -130,7 +134,7 @@ install: ## build for production and install under DESTDIR/PREFIX and SYSCONFDIR
 	@$(PACKAGES) build
 	@again=; [ ! -f build-release/build.ninja ] || again=--reconfigure; \
 	meson setup $$again build-release --buildtype=release --prefix="$(PREFIX)" \
-	    --sysconfdir="$(SYSCONFDIR)"
+	    --sysconfdir="$(SYSCONFDIR)" -Dwerror=false
 	@ninja -C build-release programs
 	@[ -n "$(DESTDIR)" ] || [ "$$(id -u)" != 0 ] || deploy/systemd/keep-socket-address
 	@destdir="$(DESTDIR)"; case $$destdir in '' | /*) ;; *) destdir="$(CURDIR)/$$destdir" ;; esac; \
