@@ -158,9 +158,30 @@ def test_the_differences_of_a_first_run_show_no_secret(deployed):
 
 def test_the_canary_comes_after_all_hosts(deployed):
     tasks = re.findall(r"^TASK \[os_masakari : (.*?)\]", deployed.first.text, re.MULTILINE)
-    assert tasks[-1:] == ["Report the findings"]
-    assert "Test the recovery of an instance" in tasks[-5:]
-    assert "Report the findings" not in tasks[:-1]
+    assert "Test the recovery of an instance" in tasks[-10:]
+    assert tasks.count("Report the findings") == 1
+
+
+def test_a_run_ends_by_naming_the_hosts_without_a_fence_device(deployed):
+    *_, last = re.findall(r"(?ms)^TASK \[os_masakari : Report the protection.*?^$",
+                          deployed.first.text)
+    assert f"NOT PROTECTED: {', '.join(deployed.compute)}: no device for HOST" in last
+
+
+@pytest.mark.full
+def test_a_variable_makes_an_unprotected_host_fatal_also_in_a_run_on_compute_hosts(deployed):
+    play = deployed.play("--tags", "masakari-verify", "--limit", "compute1", ok=False,
+                         masakari_require_protection=True)
+    assert play.status != 0 and "NOT PROTECTED: compute1, " in play.text, play.text[-4000:]
+
+
+@pytest.mark.full
+def test_a_segment_follows_nova(deployed):
+    def changes():
+        return deployed.play("--tags", "masakari-segments", masakari_segments=[
+            {"name": "openstack", "all_hosts": True}]).changed["infra1"]
+
+    assert [changes(), changes()] == [1, 0]
 
 
 @pytest.mark.full

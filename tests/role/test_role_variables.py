@@ -100,6 +100,14 @@ def test_further_devices_bring_their_packages(tmp_path):
 
 
 @pytest.mark.full
+def test_a_pattern_serves_a_host_without_a_device_of_its_own(tmp_path):
+    play = Play(tmp_path, cmp2={}, masakari_segments=[{"name": "rack", "aggregate": "rack1"}],
+                masakari_engine_fence_devices={"DEFAULT": {"agent": "fence_ipmilan"},
+                                               "cmp*": {"ip": "127.0.0.{1}"}})
+    assert play.result("infra1", "fencing.conf")["cmp*"] == {"ip": '"127.0.0.{1}"'}
+
+
+@pytest.mark.full
 def test_in_other_modes_the_engine_fences_nothing_by_default(tmp_path):
     play = Play(tmp_path, masakari_cluster_mode="external", units="active\nenabled\n")
     assert not {"fencing", "host_failure", "metrics", "alerts"} & set(
@@ -123,7 +131,12 @@ def test_in_other_modes_the_engine_fences_nothing_by_default(tmp_path):
                  marks=pytest.mark.full),
     pytest.param({"masakari_alerts_program": "webhook"}, ["which would tell nobody"],
                  marks=pytest.mark.full),
-], ids=["device and cluster", "name and monitor", "silent hosts", "ports", "program", "receiver"])
+    pytest.param({"masakari_segments": [{"name": "a", "zone": "z", "all_hosts": True}]},
+                 ["or one of aggregate, zone and all_hosts"], marks=pytest.mark.full),
+    pytest.param({"system": ["RedHat", "Rocky", "9"]}, ["Upgrade the host to Enterprise Linux 10"],
+                 marks=pytest.mark.full),
+], ids=["device and cluster", "name and monitor", "silent hosts", "ports", "program", "receiver",
+        "two sources", "old system"])
 def test_a_setting_that_would_not_work_is_refused(tmp_path, variables, said):
     play = Play(tmp_path, **variables)
     assert play.status != 0

@@ -44,6 +44,11 @@ masakari_package_cache_timeout: "{{ cache_timeout | default(600) }}"
 masakari_venv_tag: "{{ venv_tag | default('untagged') }}"
 # The directory of the programs.
 masakari_bin: "{{ _masakari_bin }}"
+# The hosts whose `openstack` gets the plugin with the commands `openstack ha`. If that fails, the run says so, and goes on.
+masakari_client_hosts: "{{ groups['utility_all'] | default([]) }}"
+# The Python of the virtual environment that has `openstack` on those hosts. For a client from distribution packages, install the
+# package masakari-c-client instead.
+masakari_client_python: "/openstack/venvs/utility-{{ venv_tag | default('untagged') }}/bin/python"
 
 ## Users and directories
 
@@ -163,6 +168,7 @@ masakari_monitors_process_overrides: []
 ## Storage
 
 # Storages that each compute host probes even while no instance uses them, such as [rbd:vms, dir:/var/lib/nova/instances].
+# A directory has to be a mount point, or on a shared file system.
 masakari_storage_probes: []
 # The Ceph user, without "client.", for the pools in that list.
 masakari_storage_ceph_user: "{{ nova_ceph_client | default('cinder') }}"
@@ -177,7 +183,8 @@ masakari_shared_instance_disks: false
 masakari_fence_on_storage_loss: false
 # The sections of the engine's own file of fence devices, such as {compute1: {agent: fence_ipmilan, ip: 10.0.0.1},
 # compute1 ceph: {agent: fence_ceph_blocklist, plug: compute1, hosts: compute1=10.1.0.11}}. With masakari_cluster_mode `engine` the
-# file also has the masakari_fence_device of each compute host, unless a section of that name is here.
+# file also has the masakari_fence_device of each compute host, unless a section of that name is here. A pattern serves many hosts,
+# and DEFAULT has what the sections share: {DEFAULT: {agent: fence_ipmilan, username: admin}, "cmp*": {ip: "{short}-bmc"}}.
 masakari_engine_fence_devices: {}
 # The packages that those agents need on the engine's hosts, such as [fence-agents-ipmilan, librados2]. By default none, or with
 # masakari_cluster_mode `engine` those of the distribution's agents. The role adds the tools that the agents run, such as ipmitool.
@@ -464,7 +471,8 @@ masakari_watchdog_packages: >-
 # unreachable then runs its servers twice, on the same disks.
 masakari_evacuate_without_fencing: "{{ masakari_monitor_corosync_ipmi_check | default(false) }}"
 # The failover segments that the role makes. Hosts that are in another segment stay there, and none is removed.
-# recovery_method is auto, reserved_host, auto_priority or rh_priority.
+# recovery_method is auto, reserved_host, auto_priority or rh_priority. With `aggregate: NAME`, `zone: NAME` or `all_hosts: true`, beside
+# or in place of hosts, the segment follows Nova, and new hosts join it by themselves; `masakari-manage segment unfollow` ends that.
 masakari_segments:
   - name: openstack
     recovery_method: auto
@@ -498,6 +506,8 @@ masakari_metrics_ports:
 # Whether each run tries the accounts of a new configuration file before it installs the file, and ends with requests to the API whose
 # answers have to be right.
 masakari_verify: true
+# Whether a run fails if a compute host is not protected at its end. If false, the run only names such hosts, with the reasons.
+masakari_require_protection: false
 # A server that each run starts, has Masakari bring back, and deletes: {image: NAME, flavor: NAME, network: NAME}, where
 # network may be left out. Empty: none.
 masakari_canary: {}

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Filters of the role os_masakari."""
+import fnmatch
 import ipaddress
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
+
+from ansible.module_utils.parsing.convert_bool import boolean
 
 # Some agents come under several names.
 ALIASES = {"fence_(idrac|ilo[345]|imm|ipmilanplus)": "fence_ipmilan", "fence_ilo": "fence_ilo2",
@@ -58,10 +61,34 @@ def agent_tools(agents: Iterable[str], os_family: str) -> list[str]:
             if any(re.fullmatch(pattern, name) for name in names)]
 
 
+def _serves(section: str, host: str) -> bool:
+    """Whether a section of fencing.conf is that host's own, or a pattern that matches it."""
+    name = section.split()[0].lower()
+    if "*" not in name and "?" not in name:
+        return name == host.lower()
+    return fnmatch.fnmatchcase(host.lower() if "." in name else host.lower().split(".")[0], name)
+
+
+def deviceless(hosts: Iterable[str], sections: Mapping[str, Mapping[str, Any]]) -> list[str]:
+    """The hosts to which these sections of fencing.conf give no device that turns them off."""
+    inherited = sections.get("DEFAULT", {}).get("agent")
+    names = [name for name, options in sections.items() if name != "DEFAULT"
+             and options.get("agent", inherited) not in (None, "fence_ceph_blocklist")]
+    return [host for host in hosts if not any(_serves(name, host) for name in names)]
+
+
+def follow_options(segment: Mapping[str, Any]) -> list[list[str]]:
+    """For each source of hosts that an entry of masakari_segments names, the options of
+    `masakari-manage segment follow`."""
+    named = [[f"--{key}", str(segment[key])] for key in ("aggregate", "zone") if key in segment]
+    return named + ([["--all-hosts"]] if boolean(segment.get("all_hosts", False)) else [])
+
+
 class FilterModule:
     """What Ansible looks for."""
 
     def filters(self) -> dict[str, Callable[..., Any]]:
         """The filters by name."""
         return {"masakari_url_host": url_host, "masakari_unit_settings": unit_settings,
-                "masakari_agent_packages": agent_packages, "masakari_agent_tools": agent_tools}
+                "masakari_agent_packages": agent_packages, "masakari_agent_tools": agent_tools,
+                "masakari_deviceless": deviceless, "masakari_follow_options": follow_options}

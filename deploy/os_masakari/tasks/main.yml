@@ -89,6 +89,21 @@
             - masakari-install
       when: masakari_install_method == 'distro'
 
+- name: Install the plugin for the openstack client
+  ansible.builtin.include_tasks:
+    file: masakari_client.yml
+    apply:
+      tags:
+        - masakari-install
+  loop: "{{ masakari_client_hosts }}"
+  loop_control:
+    loop_var: _masakari_client_host
+  when:
+    - _masakari_is_first_play_host
+    - not ansible_check_mode
+  tags:
+    - masakari-install
+
 - name: Create and install the certificates of the API
   ansible.builtin.include_role:
     name: pki
@@ -257,7 +272,7 @@
   masakari_segment:
     name: "{{ item.name }}"
     recovery_method: "{{ item.recovery_method | default('auto') }}"
-    hosts: "{{ item.hosts }}"
+    hosts: "{{ item.hosts | default([]) }}"
   delegate_to: "{{ masakari_service_setup_host }}"
   vars:
     ansible_python_interpreter: "{{ masakari_service_setup_host_python_interpreter }}"
@@ -266,6 +281,28 @@
   loop_control:
     label: "{{ item.name }}"
   when: _masakari_is_first_play_host
+  tags:
+    - masakari-config
+    - masakari-segments
+
+- name: Let segments follow Nova
+  ansible.builtin.command:
+    argv: >-
+      {{
+        [masakari_bin ~ '/masakari-manage'] + masakari_config_options | split + ['segment', 'follow', item.name, '--json']
+          + item | masakari_follow_options | first
+      }}
+  become: true
+  become_user: "{{ masakari_system_user_name }}"
+  environment: "{{ _masakari_without_proxy }}"
+  register: _masakari_followed
+  changed_when: _masakari_followed.rc == 0 and (_masakari_followed.stdout | from_json).result != 'unchanged'
+  loop: "{{ masakari_segments }}"
+  loop_control:
+    label: "{{ item.name }}"
+  when:
+    - _masakari_is_first_play_host
+    - item | masakari_follow_options | length > 0
   tags:
     - masakari-config
     - masakari-segments
@@ -318,6 +355,23 @@
     - masakari_verify | bool
     - inventory_hostname == ansible_play_hosts | last
     - _masakari_first_play_host | default('', true) | length > 0
+    - not ansible_check_mode
+  tags:
+    - masakari-config
+    - masakari-verify
+
+- name: Name the hosts that are not protected
+  ansible.builtin.include_tasks:
+    file: masakari_protection.yml
+    apply:
+      environment: "{{ _masakari_without_proxy }}"
+      tags:
+        - masakari-config
+        - masakari-verify
+  when:
+    - masakari_verify | bool or masakari_require_protection | bool
+    - inventory_hostname == ansible_play_hosts | last
+    - groups['masakari_api'] | default([]) | length > 0
     - not ansible_check_mode
   tags:
     - masakari-config

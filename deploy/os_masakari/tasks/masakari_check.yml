@@ -96,11 +96,12 @@
 - name: Check the segments
   ansible.builtin.assert:
     that: >-
-      item.name is defined and item.hosts is defined
+      item.name is defined and (item.hosts is defined or item | masakari_follow_options | length > 0)
+      and item | masakari_follow_options | length <= 1
       and item.recovery_method | default('auto') in ['auto', 'reserved_host', 'auto_priority', 'rh_priority']
     fail_msg: >-
-      masakari_segments has the entry {{ item }}. Each entry needs name and hosts, and its recovery_method has to be auto,
-      reserved_host, auto_priority or rh_priority.
+      masakari_segments has the entry {{ item }}. Each entry needs name and hosts, or one of aggregate, zone and all_hosts
+      for the hosts, and its recovery_method has to be auto, reserved_host, auto_priority or rh_priority.
     quiet: true
   loop: "{{ masakari_segments }}"
   loop_control:
@@ -124,35 +125,10 @@
     quiet: true
   when: masakari_fence_silent_hosts | bool
 
-- name: Check the alert program
-  when:
-    - masakari_alerts_program | length > 0
-    - "'masakari-engine' in _masakari_here"
-  block:
-    - name: Check that the alert program exists
-      ansible.builtin.assert:
-        that: masakari_alerts_program in _masakari_shipped_alerts or (masakari_alerts_program is abs and masakari_alerts_program is file)
-        fail_msg: >-
-          masakari_alerts_program is {{ masakari_alerts_program }}: set it to mail, webhook, or the absolute path of a file on the
-          deployment host
-        quiet: true
-
-    - name: Check that the alert program has a receiver
-      ansible.builtin.assert:
-        that: _masakari_shipped_alerts[masakari_alerts_program] in masakari_alerts_settings
-        fail_msg: >-
-          masakari_alerts_program is {{ masakari_alerts_program }}, which would tell nobody: add the key
-          "{{ _masakari_shipped_alerts[masakari_alerts_program] }}" to masakari_alerts_settings
-        quiet: true
-      when: masakari_alerts_program in _masakari_shipped_alerts
-
-- name: Check the ports of the metrics
-  ansible.builtin.assert:
-    that: masakari_metrics_ports | difference(['api', 'engine'] + _masakari_all_monitors) | length == 0
-    fail_msg: >-
-      masakari_metrics_ports has {{ masakari_metrics_ports | difference(['api', 'engine'] + _masakari_all_monitors) | join(', ') }};
-      known are api, engine, {{ _masakari_all_monitors | join(', ') }}
-    quiet: true
+- name: Check the alert program and the metrics
+  ansible.builtin.import_tasks: masakari_check_alerts.yml
+  vars:
+    _masakari_has_alerts: "{{ masakari_alerts_program | length > 0 and 'masakari-engine' in _masakari_here }}"
 
 - name: Check the names in the certificate
   ansible.builtin.assert:

@@ -161,13 +161,16 @@
     - not ansible_check_mode
     - _masakari_quorum.stdout | default('') == '1'
 
+# Masakari learns of it only with the host monitor's next check.
+- name: Note the fence devices that do not answer
+  ansible.builtin.set_fact:
+    _masakari_mute: "{{ _masakari_device_answers.results | default([]) | selectattr('rc', 'defined') | selectattr('rc') | map(attribute='item') }}"
+
 - name: Warn about fence devices that do not answer
   ansible.builtin.debug:
     msg: >-
       The masakari_fence_device of {{ _masakari_mute | join(', ') }} does not answer, so the host could not be fenced. Check its
       address and password; the journal of pacemaker on the other members has the agent's message.
-  vars:
-    _masakari_mute: "{{ _masakari_device_answers.results | default([]) | selectattr('rc', 'defined') | selectattr('rc') | map(attribute='item') }}"
   when: _masakari_mute | length > 0
 
 - name: Warn about hosts that cannot be fenced

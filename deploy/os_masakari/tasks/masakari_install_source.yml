@@ -22,16 +22,9 @@
     - masakari_c_git_repo | length > 0
     - masakari_c_artifact_url | length == 0
 
-# The exported role has the sources in sources/. ansible-galaxy puts them into a folder with the name of the role.
 - name: Pack the sources
   ansible.builtin.command:
     argv: "{{ [role_path ~ '/files/pack_sources.sh', masakari_c_cache_dir] + _masakari_sources }}"
-  vars:
-    _masakari_sources: >-
-      {{
-        (masakari_c_git_repo | length > 0) | ternary(
-          [masakari_c_cache_dir ~ '/checkout'], [role_path ~ '/sources', role_path ~ '/../..', role_path ~ '/' ~ (role_path | basename)])
-      }}
   register: _masakari_packed
   changed_when: false
   check_mode: false

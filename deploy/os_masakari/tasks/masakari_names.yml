@@ -23,4 +23,4 @@
     quiet: true
   vars:
     _masakari_known: "{{ _masakari_nova.compute_services | map(attribute='host') | sort }}"
-    _masakari_strangers: "{{ masakari_segments | map(attribute='hosts') | flatten | unique | difference(_masakari_known) }}"
+    _masakari_strangers: "{{ _masakari_listed_hosts | difference(_masakari_known) }}"

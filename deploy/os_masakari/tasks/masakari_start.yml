@@ -78,7 +78,7 @@
       }}
   become: true
   become_user: "{{ masakari_system_user_name }}"
-  delegate_to: "{{ _masakari_first_play_host | default(groups['masakari_api'] | default([inventory_hostname], true) | first, true) }}"
+  delegate_to: "{{ _masakari_control_host }}"
   ignore_unreachable: true
   register: _masakari_forgotten
   changed_when: _masakari_forgotten.rc | default(1) == 0

@@ -88,6 +88,8 @@ _masakari_without_proxy:
 
 _masakari_db_sync: "{{ masakari_bin }}/masakari-manage {{ masakari_config_options }} db sync"
 _masakari_doctor: "{{ [masakari_bin ~ '/masakari-status'] + masakari_config_options | split + ['doctor'] + masakari_doctor_arguments | map('string') }}"
+# Where the state of the deployment is read, also in a run that is limited to compute hosts.
+_masakari_control_host: "{{ _masakari_first_play_host | default(groups['masakari_api'] | default([inventory_hostname], true) | first, true) }}"
 _masakari_canary: "{{ hostvars[_masakari_first_play_host]['masakari_canary'] | default(masakari_canary) }}"
 
 # --check has nothing to compare a file with in a directory that it would make.
@@ -244,6 +246,12 @@ _masakari_is_first_of_system: >-
       | selectattr('1.distribution_major_version', 'eq', ansible_facts['distribution_major_version'])
       | selectattr('1.architecture', 'eq', ansible_facts['architecture']) | map('first') | first)
   }}
+# The exported role has the sources in sources/. ansible-galaxy puts them into a folder with the name of the role.
+_masakari_sources: >-
+  {{
+    (masakari_c_git_repo | length > 0) | ternary(
+      [masakari_c_cache_dir ~ '/checkout'], [role_path ~ '/sources', role_path ~ '/../..', role_path ~ '/' ~ (role_path | basename)])
+  }}
 _masakari_source_id: >-
   {{
     (masakari_c_artifact_url | length > 0) | ternary(
@@ -260,7 +268,8 @@ _masakari_own_url: >-
       | masakari_url_host
   }}:{{ masakari_api_service_port }}
 
-_masakari_monitor_group: "{{ groups['masakari_monitor'] | default([]) }}"
+# The playbook for plain KVM hosts, which shares the tasks for the cluster, names its own group.
+_masakari_monitor_group: "{{ groups[_masakari_monitor_group_name | default('masakari_monitor')] | default([]) }}"
 # The names under which Nova has to know the compute hosts, of those that Ansible has heard of.
 _masakari_nova_names: >-
   {%- set names = [] -%}
@@ -269,6 +278,7 @@ _masakari_nova_names: >-
   {%-   set _ = names.append(hostvars[host].masakari_monitor_hostname | default(hostvars[host].ansible_facts.nodename)) -%}
   {%- endfor -%}
   {{ names }}
+_masakari_listed_hosts: "{{ masakari_segments | map(attribute='hosts', default=[]) | flatten | unique }}"
 _masakari_members: "{{ groups[masakari_cluster_group] | default([]) }}"
 _masakari_remote_nodes: "{{ (masakari_cluster_mode == 'remote') | ternary(_masakari_monitor_group | difference(_masakari_members), []) }}"
 _masakari_unknown: >-
@@ -292,13 +302,18 @@ _masakari_nodes_wanted: >-
     (_masakari_nameless | length > 0) | ternary([], (_masakari_members + _masakari_remote_nodes) | reject('in', _masakari_nameless)
       | map('extract', hostvars, ['ansible_facts', 'nodename']))
   }}
+_masakari_corosync_header: Written by the Ansible role os_masakari, because the corosync.conf of the role pacemaker_corosync cannot encrypt.
+_masakari_member_addresses: >-
+  {{
+    dict(_masakari_members | zip(_masakari_members
+      | map('extract', hostvars, ['ansible_facts', masakari_monitor_corosync_multicast_interface | replace('-', '_'), 'ipv4', 'address'])))
+  }}
 # From the address, so that it stays the same when hosts come and go. At most 65535, and above the small numbers that
 # the role pacemaker_corosync counts up.
 _masakari_member_ids: >-
   {%- set ids = {} -%}
-  {%- for host in _masakari_members -%}
-  {%-   set interface = masakari_monitor_corosync_multicast_interface | replace('-', '_') -%}
-  {%-   set bytes = hostvars[host].ansible_facts[interface].ipv4.address.split('.') | map('int') -%}
+  {%- for host, address in _masakari_member_addresses.items() -%}
+  {%-   set bytes = address.split('.') | map('int') -%}
   {%-   set _ = ids.update({host: (bytes[2] % 240 + 16) * 256 + bytes[3]}) -%}
   {%- endfor -%}
   {{ ids }}
@@ -418,11 +433,7 @@ _masakari_engine_agent_packages: >-
 _masakari_engine_packages: "{{ masakari_engine_fence_packages + _masakari_engine_agents | masakari_agent_tools(ansible_facts['os_family']) }}"
 # The hosts, by Nova's names, that the engines could not power off. Ceph's blocklist does not tell whether a host is dead.
 _masakari_deviceless: >-
-  {{
-    (_masakari_compute_names.values() | select | list + masakari_segments | map(attribute='hosts') | flatten) | unique
-      | reject('in', _masakari_engine_devices | dict2items | selectattr('value.agent', 'defined')
-        | rejectattr('value.agent', 'eq', 'fence_ceph_blocklist') | map(attribute='key') | map('split') | map('first') | list)
-  }}
+  {{ (_masakari_compute_names.values() | select | list + _masakari_listed_hosts) | unique | masakari_deviceless(_masakari_engine_devices) }}
 # A fenced host stays off: after a reboot it would start instances that run elsewhere by now. A device that has failed is tried again
 # when Pacemaker checks the cluster, by default every 15 minutes. What the operator has in pacemaker_cluster_properties is left to
 # the role pacemaker_corosync. After a power cut, the host monitor has missing hosts fenced once they have had time to boot.
