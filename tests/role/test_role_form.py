@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The role is written as Ansible's own checkers want it, and its reference page is up to date."""
 import re
+import runpy
 import subprocess
 
 import pytest
@@ -23,6 +24,17 @@ def test_a_checker_finds_nothing(cloud, command):
     """In the exported role."""
     done = cloud.control.run([*PATHS, "env", f"--chdir={ROLES}/os_masakari", *command],
                              check=False, timeout=600)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_ansible_lint_finds_nothing_in_the_playbook_for_kvm_hosts(cloud):
+    done = cloud.control.run([*PATHS[:1], "sh", "-ec", f"""
+        cd "$(mktemp -d)"
+        cp -r {ROOT}/deploy/kvm-hosts.yml {ROOT}/deploy/masakari_kvm {ROOT}/deploy/os_masakari .
+        cp os_masakari/.yamllint .
+        ansible-lint --offline --strict --config-file masakari_kvm/.ansible-lint \
+            --project-dir . --exclude os_masakari -- kvm-hosts.yml masakari_kvm
+        """], check=False, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
@@ -70,8 +82,9 @@ def test_each_variable_of_the_python_role_works_or_is_named():
     assert set(re.findall(r"^\w+", text, re.MULTILINE)) - declared() == set()
 
 
-def test_each_variable_that_the_role_reads_has_a_description():
-    role, read = ROOT / "deploy/os_masakari", set()
+@pytest.mark.parametrize("name", ["os_masakari", "masakari_kvm"])
+def test_each_variable_that_the_role_reads_has_a_description(name):
+    role, read = ROOT / "deploy" / name, set()
     # A playbook with variables of its own, which the page "Rolling reboot" describes.
     for path in {*role.glob("*/*.yml"), *role.glob("templates/*")} - {
             role / "examples/rolling-reboot.yml"}:
@@ -79,5 +92,6 @@ def test_each_variable_that_the_role_reads_has_a_description():
         for code in re.findall(r"(?s)\{[{%].*?[%}]\}|(?:when|that):[^\n]*", text):
             read |= set(re.findall(r"(?<![\w'./-])masakari_\w+(?!\w|\.yml)", code))
     groups = {"masakari_all", "masakari_api", "masakari_engine", "masakari_monitor"}
-    filters = {"masakari_url_host", "masakari_agent_packages", "masakari_agent_tools"}
+    filters = {one for path in ROOT.glob("deploy/*/filter_plugins/*.py")
+               for one in runpy.run_path(path)["FilterModule"]().filters()}
     assert read - declared() - groups - filters == set()

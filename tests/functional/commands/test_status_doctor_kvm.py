@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""masakari-status doctor on plain KVM hosts. tests/packages/test_kvm_page.py has hosts with systemd
-and Galera, on which it finds nothing wrong."""
+"""masakari-status doctor on plain KVM hosts. tests/packages/test_kvm_playbook.py has hosts with
+systemd and Galera, on which it finds nothing wrong."""
 from kit.host import wait_until
 from kit.kvm import guest
 from kit.kvm.kvm_hosts import KvmHosts

@@ -70,18 +70,21 @@ class Command(typing.NamedTuple):
 
 
 class Bmc:
-    """See above. `commands` has all chassis commands, and so has log/bmc.log in the directory."""
+    """See above. `commands` has all chassis commands, and so has log/bmc.log in the directory.
+    `beside`: the ID of a process in whose network it listens."""
 
     def __init__(self, directory: pathlib.Path, chassis: Chassis, address: str = "127.0.0.1",
-                 port: int | None = None) -> None:
+                 port: int | None = None, beside: int | None = None) -> None:
         self.dir = directory
         self.address = address
         self.port = port or free_port()
         self.commands: list[Command] = []
         self._chassis = chassis
         self._listener = socket.socket(socket.AF_UNIX)
+        self._process = f"/proc/{beside or 'self'}"
+        enter = ["nsenter", f"--net={self._process}/ns/net"] if beside else []
         self._daemon = Daemon(
-            "ipmi_sim", ["/usr/bin/ipmi_sim", "-n", "-c", directory / "lan.conf",
+            "ipmi_sim", [*enter, "/usr/bin/ipmi_sim", "-n", "-c", directory / "lan.conf",
                          "-f", directory / "commands", "-s", directory],
             directory, self._listens)
 
@@ -138,7 +141,7 @@ class Bmc:
 
     def _listens(self) -> bool:
         local = f" {socket.inet_aton(self.address)[::-1].hex().upper()}:{self.port:04X} "
-        return local in pathlib.Path("/proc/net/udp").read_text(encoding="ascii")
+        return local in pathlib.Path(self._process, "net/udp").read_text(encoding="ascii")
 
     def _serve(self) -> None:
         while True:

@@ -1,48 +1,44 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The commands of docs/install/libvirt.md, as they stand, on three booted Debian machines.
+"""The playbook deploy/kvm-hosts.yml on booted Debian machines, with the inventory and the commands
+of docs/install/libvirt.md.
 
-Everything is real but the BMCs, for which a stand-in of ipmitool asks the test's power switch, and
-the shared storage, which is a directory of this machine. Each case starts the instances that it
-needs, and leaves all hosts in service with the page's configuration.
+Everything is real but the BMCs, which ipmi_sim simulates, and the shared storage, which is a
+directory of this machine. Each case starts the instances that it needs, and leaves three hosts in
+service with the playbook's configuration.
 """
 import contextlib
 import json
 import re
 import shutil
-from concurrent.futures import ThreadPoolExecutor
+import subprocess
+import time
 
 import pytest
+import yaml
 
-from kit.host import KitError, short_directory, wait_until
+from kit.host import KitError, ROOT, short_directory, wait_until
 from kit.kvm import guest
 from kit.kvm.witness import NovaWitness, Witness
-from kit.machines.booted import Site
+from kit.machines.booted import NETWORK, Site
 from kit.machines.debian import Debian, IMAGES
 from kit.machines.packages import Machine, build
-from kit.pacemaker.cluster import PowerSwitch
-from kit.product.pages import shell_blocks
+from kit.product.pages import code_blocks, shell_blocks
+from kit.servers.bmc import PASSWORD, Bmc, Chassis
+from role.osa_cloud import Play
 
 pytestmark = [pytest.mark.xdist_group("packages"), pytest.mark.timeout(3600), pytest.mark.full]
 PAGE = "install/libvirt.md"
 NAMES = ("h1", "h2", "h3")
+SPARE = "h4"
 STORAGE = "/srv/kvm"
 MONITORS_CONF = "/etc/masakarimonitors/masakarimonitors.conf"
 LIMIT_S = 400
-NOT_IN_IMAGE = ["libvirt-daemon-lock", "libvirt-daemon-plugin-lockd", "fence-agents-ipmilan"]
+OPERATOR_S = 45  # longer than Galera's own time-outs
+NOT_IN_IMAGE = ["libvirt-daemon-lock", "libvirt-daemon-plugin-lockd", "fence-agents-ipmilan",
+                "ipmitool"]
+DOCTOR = "runuser -u masakari -- masakari-status doctor; masakari-status doctor --only host"
+FILES = "find /etc /var/lib/dpkg/status /var/cache/masakari-c -type f | xargs cksum"
 
-IPMITOOL = """#!/usr/bin/python3 -I
-import socket, sys
-
-def ask(action):
-    with socket.socket(socket.AF_UNIX) as power:
-        power.connect("/srv/bmc/power")
-        power.sendall(f"{action} {sys.argv[sys.argv.index('-H') + 1][:-len('-bmc')]}\\n".encode())
-        return int(power.makefile().readline())
-
-assert "change2" in sys.argv and "lanplus" in sys.argv
-ask(sys.argv[-1])
-print("Chassis Power is", "off" if ask("status") == 2 else "on")
-"""
 # The image has the packages, but has not started them as their installation does. Containers have
 # no cgroups for guests and share a hardware UUID, and the storage does not look like NFS.
 AS_INSTALLED = f"""
@@ -53,36 +49,60 @@ shared_filesystems = ["{STORAGE}", "/var/lib/libvirt/swtpm", "/var/lib/libvirt/q
 EOF
 echo "host_uuid = \\"$(cat /proc/sys/kernel/random/uuid)\\"" >>/etc/libvirt/libvirtd.conf
 systemctl enable --now libvirtd libvirt-guests corosync pacemaker mariadb
-dpkg-divert --local --no-rename --add /usr/bin/ipmitool
 apt-get update
 """
 
 
 class Hosts:
-    """The three hosts, and an operator who types the page's commands."""
+    """The hosts, and an operator on a machine of their network."""
 
-    def __init__(self, site, packages, storage, bmc):
+    def __init__(self, site, packages, storage):
         self.site = site
         self.packages = packages
         self.storage = storage
         self.off = set()
-        self.power = PowerSwitch(bmc / "power", self.crash, lambda name: name not in self.off)
-        self.machines = {name: Machine(site[name]) for name in NAMES}
+        self.names = NAMES
+        self.machines = {name: Machine(site[name]) for name in (*NAMES, SPARE)}
+        self.bmcs = {}
         self.disks = {}
         self.monitor_line = ""
+        self.refusals = {}
+
+    def add_bmc(self, name, directory):
+        address = f"{NETWORK}.10{name[1:]}"
+        subprocess.run(["nsenter", f"--net=/proc/{self.site.switch.pid}/ns/net", "ip", "address",
+                        "add", f"{address}/24", "dev", "site"], check=True)
+        self.bmcs[name] = Bmc(
+            directory / name, Chassis(lambda: name not in self.off, lambda: self.crash(name),
+                                      lambda: self.boot(name)), address, 623, self.site.switch.pid)
+        return self.bmcs[name]
 
     def type(self, name, commands):
-        """Runs commands in a shell that has the variables of step 1."""
-        return self.machines[name].run(
-            f"cd {self.packages}\n{shell_blocks(PAGE, '1.')[0]}{commands}")
+        return self.machines[name].run(commands)
 
-    def step(self, heading):
-        """Runs each block of a section where its first line says."""
-        for block in shell_blocks(PAGE, heading):
-            where = {"# On each host": NAMES, "# On the first host": NAMES[:1]}
-            with ThreadPoolExecutor() as pool:
-                list(pool.map(lambda name, text=block: self.type(name, text),
-                              where[block.partition("\n")[0]]))
+    def play(self, ok=True, hosts=None, password=PASSWORD, **variables):
+        """Runs the page's command. `hosts`: variables of single hosts."""
+        inventory = yaml.safe_load(code_blocks(PAGE, "Install", "yaml")[0])
+        group = inventory["kvm"]
+        group["hosts"] = {name: {"bmc": self.bmcs[name].address, **(hosts or {}).get(name, {})}
+                          for name in self.names}
+        group["vars"]["masakari_fence_device"].update(password=password, cipher=3)
+        group["vars"].update(masakari_kvm_packages=str(self.packages), **variables)
+        self.site["admin"].run(["sh", "-c", "cat >~/hosts.yml"], input=yaml.safe_dump(inventory))
+        command = shell_blocks(PAGE, "Install")[0].splitlines()[-1]
+        play = Play(self.site["admin"].run(
+            ["env", f"--chdir={ROOT}", "ANSIBLE_PIPELINING=true", "sh", "-c", f"{command} --diff"],
+            check=False, timeout=3000, input=""))
+        assert (play.status == 0) == ok, play.text[-8000:]
+        return play
+
+    def files(self):
+        return {name: self.type(name, FILES) for name in self.names}
+
+    def refuse(self, case, **mistakes):
+        """Keeps what a run with mistakes has said, and whether it has changed a file."""
+        before = self.files()
+        self.refusals[case] = self.play(ok=False, **mistakes).text, self.files() != before
 
     def crash(self, name):
         self.site[name].crash()
@@ -99,14 +119,15 @@ class Hosts:
         self.off.add(name)
 
     def configure_monitors(self, line=""):
-        """Gives the host monitors the page's configuration, and this line in [host]."""
+        """Gives the monitors the playbook's configuration, and this line in [host]."""
         if line == self.monitor_line:
             return
         self.monitor_line = line
+        added = f"# test\n[host]\n{line}\n" if line else ""
         for name in NAMES:
             self.type(name, f"sed -i '/^# test$/,$d' {MONITORS_CONF}\n"
-                            f"printf '# test\\n[host]\\n{line}\\n' >>{MONITORS_CONF}\n"
-                            "systemctl restart masakari-hostmonitor")
+                            f"printf '{added}' >>{MONITORS_CONF}\n"
+                            "systemctl restart masakari-hostmonitor masakari-instancemonitor")
 
     def wait_restart(self, name, writer):
         """Returns the host on which an instance writes again."""
@@ -122,10 +143,10 @@ class Hosts:
                   f"{name} to return")
 
     def live(self):
-        return [name for name in NAMES if name not in self.off]
+        return [name for name in self.names if name not in self.off]
 
     def fenced(self):
-        return {name for _, action, name, _ in self.power.runs if action == "off"}
+        return {name for name, bmc in self.bmcs.items() if bmc.switched()}
 
     def start(self, host, name):
         """Starts an instance whose guest writes on a shared disk."""
@@ -153,15 +174,15 @@ class Hosts:
         return {host["name"]: host["state"] for host in json.loads(said)["hosts"]}
 
     def findings(self, name):
-        """What the commands of step 8 find wrong."""
-        said = self.type(name, f"set +e\n{shell_blocks(PAGE, '8.')[0]}true")
+        """What doctor finds wrong."""
+        said = self.type(name, f"set +e; {DOCTOR}; true")
         assert "OK      virtlockd: " in said, said
         return [line for line in said.splitlines()
                 if not line.startswith(("OK ", "SKIPPED "))
                 and "the host's own BMC" not in line]
 
     def wait_ready(self):
-        for name in NAMES:
+        for name in self.names:
             with contextlib.suppress(KitError):
                 self.wait(lambda name=name: not self.findings(name), "doctor", 120)
             assert self.findings(name) == []
@@ -187,24 +208,22 @@ def fixture_installed():
     image.fetch(NOT_IN_IMAGE, more)
     storage, bmc = short_directory("storage"), short_directory("bmc")
     storage.chmod(0o755)
-    bmc.chmod(0o755)
     with contextlib.ExitStack() as stack:
         for directory in (storage, bmc):
             stack.callback(shutil.rmtree, directory)
         site = stack.enter_context(
-            Site(image, NAMES, [packages, more], {STORAGE: storage, "/srv/bmc": bmc}))
-        hosts = Hosts(site, packages, storage, bmc)
-        stack.callback(hosts.power.close)
-        for name in NAMES:
+            Site(image, [*NAMES, SPARE, "admin"], [packages, more], {STORAGE: storage}))
+        hosts = Hosts(site, packages, storage)
+        for name in (*NAMES, SPARE):
+            stack.enter_context(hosts.add_bmc(name, bmc))
             site[name].write("/etc/apt/sources.list", f"deb [trusted=yes] file:{more} ./\n")
-            site[name].write("/usr/bin/ipmitool", IPMITOOL, 0o755)
             hosts.type(name, AS_INSTALLED)
-        try:
-            for number in range(1, 8):
-                hosts.step(f"{number}.")
-        except KitError:
-            print(hosts.journal())
-            raise
+        hosts.type("h2", "mkdir /srv/own; mount -t tmpfs tmpfs /srv/own")
+        hosts.type("h3", "mkdir /srv/own")
+        hosts.refuse("inventory", masakari_kvm_storage="/srv/own",
+                     hosts={"h2": {"bmc": f"{NETWORK}.254"}})  # the switch, which is no BMC
+        hosts.refuse("password", password="wrong")
+        hosts.first = hosts.play()
         yield hosts
 
 
@@ -212,10 +231,59 @@ def fixture_installed():
 def fixture_hosts(installed):
     installed.configure_monitors()
     installed.wait_ready()
-    installed.power.runs.clear()
+    for bmc in installed.bmcs.values():
+        bmc.commands.clear()
     yield installed
     print(installed.journal())  # pytest shows it with a failure
     assert not [name for name, disk in installed.disks.items() if disk.twice()]
+
+
+def test_a_wrong_bmc_and_a_wrong_storage_path_are_named_before_any_change(installed):
+    said, has_changed = installed.refusals["inventory"]
+    assert [words for words in (
+        "h1: /srv/own is no directory. Correct masakari_kvm_storage",
+        "h3: /srv/own is on the host's own root file system",
+        f"h2: its BMC does not answer h1, h3 ({NETWORK}.254, UDP port 623",
+        "Nothing was changed.") if words not in said] == [], said
+    assert not has_changed and not list(installed.storage.glob(".masakari-*"))
+
+
+def test_a_wrong_password_is_named_before_a_service_is_changed(installed):
+    said, _ = installed.refusals["password"]
+    assert "h2: fence_ipmilan on h1 cannot read its power status" in said, said
+    assert "Only the fence agents were installed." in said
+
+
+def test_the_first_run_ends_with_doctor_and_shows_no_password(installed):
+    said = installed.first.text
+    assert re.search(r"(?s)WARNING fencing: [^\n]*own BMC.*All hosts are protected", said), said
+    assert "PROBLEM" not in said
+    assert PASSWORD not in said
+    assert installed.type("h1", "cat /etc/kvm-ca/database-password").strip() not in said
+
+
+def test_a_second_run_changes_nothing(hosts):
+    before = hosts.files()
+    play = hosts.play(masakari_require_protection=True)
+    assert set(play.changed.values()) == {0}, play.changes()
+    assert hosts.files() == before
+
+
+def test_a_host_is_added_and_removed_again(hosts):
+    hosts.start("h1", "erp")
+    writer = hosts.disks["erp"].writer()
+    hosts.names = (*NAMES, SPARE)
+    hosts.play(masakari_require_protection=True)
+    hosts.wait_ready()
+    assert hosts.disks["erp"].writer() == writer
+    hosts.start(SPARE, "crm")
+    hosts.names = NAMES
+    assert f"{SPARE}: it is in the cluster or in a segment, but not" in hosts.play(ok=False).text
+    hosts.type(SPARE, shell_blocks(PAGE, "Add or remove")[0])
+    hosts.play(masakari_require_protection=True)
+    hosts.wait_ready()
+    assert len(hosts.where("crm")) == 1 and hosts.fenced() == set()
+    assert SPARE not in hosts.type("h1", "cibadmin --query --scope configuration")
 
 
 def test_doctor_notices_what_was_left_out(hosts):
@@ -253,16 +321,22 @@ def test_a_host_dies_with_its_api_its_engine_and_its_database(hosts):
 def test_a_host_is_drained_and_rebooted(hosts):
     hosts.start("h3", "mail")
     writer = hosts.disks["mail"].writer()
-    drain, reboot, finish = shell_blocks(PAGE, "Drain")
-    hosts.type("h3", drain)
-    assert hosts.where("mail") == ["h2"]
+    reboot, finish = shell_blocks(PAGE, "Drain")
     hosts.shut_down("h3", reboot)
+    assert len(hosts.where("mail")) == 1
     hosts.boot("h3")
     hosts.site["h3"].wait(LIMIT_S)
     hosts.type("h3", finish)
     hosts.wait_ready()
-    assert hosts.where("mail") == ["h2"] and hosts.disks["mail"].writer() == writer
+    assert hosts.where("mail") == ["h3"] and hosts.disks["mail"].writer() == writer
     assert hosts.fenced() == set()
+
+
+def test_an_instance_is_migrated_by_hand(hosts):
+    hosts.start("h3", "ldap")
+    command = re.search("`(virsh migrate .*?)`", (ROOT / "docs" / PAGE).read_text("utf-8"))[1]
+    hosts.type("h3", f"{command} ldap qemu+tls://h2/system")
+    hosts.wait_known("h2", "ldap")
 
 
 def test_a_host_is_rebooted_with_its_instances(hosts):
@@ -320,6 +394,7 @@ def test_a_power_cut_after_which_a_host_stays_dead(hosts):
         name, "journalctl --boot -u mariadb | grep 'Recovered position'"), "Galera's position")
         for name in hosts.live()}
     newest = max(positions, key=lambda name: int(positions[name].rpartition(":")[2]))
+    time.sleep(OPERATOR_S)
     stop, bootstrap, join = shell_blocks(PAGE, "After a power cut")
     for name in hosts.live():
         hosts.type(name, stop)
@@ -331,4 +406,5 @@ def test_a_power_cut_after_which_a_host_stays_dead(hosts):
     for name in hosts.live():
         hosts.wait(lambda name=name: "Synced" in hosts.type(
             name, "mariadb -e \"SHOW STATUS LIKE 'wsrep_local_state_comment'\""), "Galera")
+        assert "exception from gcomm" not in hosts.type(name, "journalctl --boot -u mariadb")
     hosts.take_back("h2")
