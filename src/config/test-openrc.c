@@ -10,7 +10,7 @@
 static bool
 parse(const char *text, MskOpenrc *ret, GError **error)
 {
-    g_auto(GStrv) environment = g_strsplit("HOME=/home/me GIVEN=given", " ", -1);
+    g_auto(GStrv) environment = g_strsplit("HOME=/nonexistent GIVEN=given", " ", -1);
 
     return msk_openrc_parse("rc", text, strlen(text), environment, ret, error);
 }
@@ -35,7 +35,7 @@ test_values(void)
         {"export OS_A=\"5$ a=b;c|(d)\"", "5$ a=b;c|(d)"},
         {"IP=a\nexport OS_A=http://$IP:1/${IP}b$NONE", "http://a:1/ab"},
         {"export OS_A=${GIVEN:-b}${NONE:-\"c $GIVEN\"}", "givenc given"},
-        {"export OS_A=~/ca.pem", "/home/me/ca.pem"},
+        {"export OS_A=~/ca.pem", "/nonexistent/ca.pem"},
         {"export OS_A=b\nunset OS_B OS_A", ""},
         {"unset GIVEN\nexport OS_A=x$GIVEN", "x"},
         {"OS_A=b openstack server list", NULL},

@@ -73,7 +73,8 @@ def fixture_python_masakari(cloud, tmp_path):
         yield Reports(twin.rest)
     finally:
         twin.close()
-        cloud.keystone.register("masakari", "instance-ha", "http://127.0.0.1:15868/v1/%(tenant_id)s")
+        cloud.keystone.register("masakari", "instance-ha",
+                                "http://127.0.0.1:15868/v1/%(tenant_id)s")
 
 
 def test_a_cloud_with_python_masakari(cloud, python_masakari, tmp_path):

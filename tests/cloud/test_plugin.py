@@ -162,6 +162,7 @@ def test_lists_follow_pages_and_have_their_columns(site, ha, commands):
                 timeout=60) as answer:
             keys = set(json.load(answer)[kind.member][0])
         assert set(ha(line)[0]) == keys >= set(kind.columns), line
+    assert ha("what-if --segment 'rack 1'")[0]["outcome"] == "stays"
     with pytest.raises(CommandError, match=r"no such\?.*HTTP 404"):
         ha("host show 'no such?'")
 

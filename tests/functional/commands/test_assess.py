@@ -150,7 +150,8 @@ def test_the_environment_and_clouds_yaml(cloud, tmp_path):
         "robot": {"auth_type": "v3applicationcredential", "regions": ["RegionOne"],
                   "auth": {"auth_url": url, "application_credential_id": CREDENTIAL["id"]}}}}))
     (home / "secure.yaml").write_text(
-        f"clouds:\n  robot:\n    auth:\n      application_credential_secret: {CREDENTIAL['secret']}")
+        "clouds:\n  robot:\n    auth:\n"
+        f"      application_credential_secret: {CREDENTIAL['secret']}")
     assert "scope" not in login(OS_CLOUD="robot")
     assert login("--os-cloud", "user", typed="pw", OS_CLOUD="robot")["scope"] == {
         "project": {"id": "p7"}}

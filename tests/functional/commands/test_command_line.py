@@ -20,7 +20,7 @@ def test_each_command_is_listed_and_has_a_short_help_whose_example_is_accepted(n
     assert (bare.returncode, bare.stdout, bare.stderr) == (2, "", listed.stdout)
     commands = re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)  +[A-Z]", listed.stdout.partition(
         "\nOptions")[0], re.MULTILINE)
-    assert len(commands) > 5 and len(listed.stdout.splitlines()) <= len(commands) + 16
+    assert len(commands) > 5 and len(listed.stdout.splitlines()) <= len(commands) + 14
     missing = tmp_path / "missing.conf"
     for command in commands:
         shown = run(name, *command.split(), "--help").stdout

@@ -118,7 +118,7 @@ def test_the_hosts_together():
         site.change_segment(enabled=False)
         _, lines = doctor(services)
         one(lines, "WARNING", "segments", "masakari-manage host maintenance h1 off")
-        one(lines, "WARNING", "segments", "curl -X PUT")
+        one(lines, "WARNING", "segments", "segment update SEGMENT --enable")
         assert not [line for line in lines if "openstack" in line]
 
 

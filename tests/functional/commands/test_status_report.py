@@ -185,6 +185,8 @@ def test_instances_that_were_left_alone_are_not_back():
             outage, = failures(site, "--notification", uuid)["crash", "cmp1"]["instances"]
             assert (outage["result"], outage["running_at"]) == (result, None)
             assert outage["reason"].startswith(why)
+        assert "as it is not Ha_Enabled" in str(site.show(unmarked))  # upstream's progress text
+        assert "Ha_Enabled" not in report(config)
 
         errors = nova.boot("cmp2", "errors")
         post_storage(site, "cmp2", errors, "STORAGE_FAILED")
