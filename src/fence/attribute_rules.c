@@ -48,6 +48,14 @@ kind_of(const char *name)
     return WORD;
 }
 
+bool
+msk_fence_option_is_word(const char *name)
+{
+    g_autofree char *plain = g_strdelimit(g_strdup(name), "-", '_');
+
+    return kind_of(plain) == WORD || kind_of(plain) == WORDS;
+}
+
 /* Neither a shell nor a program's parser of options finds anything special in it. A backslash is
  * for DOMAIN\user; it could only escape what is refused anyway. */
 static bool

@@ -18,3 +18,7 @@
  *  the owner and mode of a program that the value names.
  *  @name: with underscores. @error: %MSK_ERROR_INVALID; it shows no value. */
 bool msk_fence_attribute_check(const char *name, const char *value, GError **error);
+
+/** msk_fence_option_is_word: whether it is one of the options that take a plain word from the API,
+ *  and not a program, a file or free text. */
+bool msk_fence_option_is_word(const char *name);

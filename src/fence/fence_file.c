@@ -14,7 +14,10 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/host_name.h"
+#include "fence/fence_pattern.h"
 #include "system/machine.h"
+
+#define DEFAULTS "DEFAULT" /* in capitals only, as "default" can be a host */
 
 typedef struct {
     char *title; /* between the brackets */
@@ -22,12 +25,16 @@ typedef struct {
     char *label; /* the rest in lower case, or "" */
     unsigned line;
     MskFenceDevice *device;
+    MskFencePattern *pattern; /* (nullable) if @host has wildcards */
 } Section;
 
 struct MskFenceFile {
     char *path;
     GPtrArray *sections; /* Section, in the order of the file */
     GHashTable *by_name; /* a host's first label, to a GPtrArray of its Sections */
+    GPtrArray *patterns; /* those of the sections that have one; they are not in @by_name */
+    Section *defaults;   /* (nullable) it is not among the sections */
+    Section *current;    /* (nullable) while the file is parsed */
 };
 
 /* What msk_fence_file_load() falls back on. A program has one such file. */
@@ -47,6 +54,7 @@ section_free(void *data)
     g_free(self->host);
     g_free(self->label);
     msk_fence_device_free(self->device);
+    msk_fence_pattern_free(self->pattern);
     g_free(self);
 }
 
@@ -57,7 +65,9 @@ file_clear(void *data)
 
     g_free(self->path);
     g_hash_table_unref(self->by_name);
+    g_ptr_array_unref(self->patterns);
     g_ptr_array_unref(self->sections);
+    g_clear_pointer(&self->defaults, section_free);
 }
 
 void
@@ -133,6 +143,58 @@ index_section(MskFenceFile *self, Section *section, GError **error)
                   MSK_FENCE_MAX_DEVICES);
 }
 
+static bool
+index_pattern(MskFenceFile *self, Section *section, GError **error)
+{
+    g_autoptr(GError) reason = NULL;
+
+    if (self->patterns->len >= MSK_FENCE_FILE_MAX_PATTERNS) {
+        return refuse(self, section->line, error, "the file is limited to %u patterns",
+                      MSK_FENCE_FILE_MAX_PATTERNS);
+    }
+    for (unsigned i = 0; i < self->patterns->len; i++) {
+        const Section *other = g_ptr_array_index(self->patterns, i);
+
+        if (g_str_equal(other->host, section->host) && g_str_equal(other->label, section->label)) {
+            return refuse_repeated(self, other, section, error);
+        }
+    }
+    g_ptr_array_add(self->patterns, section);
+    section->pattern = msk_fence_pattern_new(section->host, &reason);
+    return section->pattern != NULL || refuse_in(self, section, section->line, reason, error);
+}
+
+static Section *
+section_new(const char *title, const char *host, unsigned line)
+{
+    Section *self = g_new0(Section, 1);
+
+    self->title = g_strdup(title);
+    self->host = msk_host_name_key(host);
+    self->label = g_strchug(g_ascii_strdown(title + strlen(host), -1));
+    self->line = line;
+    self->device = msk_fence_device_new();
+    return self;
+}
+
+static bool
+begin_defaults(MskFenceFile *self, const char *title, unsigned line, GError **error)
+{
+    if (!g_str_equal(title, DEFAULTS)) {
+        return refuse(self, line, error,
+                      "[" DEFAULTS "] takes no label; for a second device of every host, write a "
+                      "pattern such as [* pdu]");
+    }
+    if (self->defaults != NULL) {
+        return refuse(self, line, error,
+                      "section [" DEFAULTS "] repeats that of line %u; merge the two",
+                      self->defaults->line);
+    }
+    self->defaults = section_new(title, title, line);
+    self->current = self->defaults;
+    return true;
+}
+
 /* @title: what stands between the brackets; it is changed. */
 static bool
 begin_section(MskFenceFile *self, char *title, unsigned line, GError **error)
@@ -142,28 +204,27 @@ begin_section(MskFenceFile *self, char *title, unsigned line, GError **error)
 
     if (*host == '\0' || strpbrk(title, "[]") != NULL) {
         return refuse(self, line, error,
-                      "a section has to be named after one host, as in [cmp1] or [cmp1 pdu]");
+                      "a section has to be named after one host, as in [cmp1] or [cmp1 pdu], or "
+                      "have the wildcards * and ?, as in [cmp*]");
+    }
+    if (g_str_equal(host, DEFAULTS)) {
+        return begin_defaults(self, title, line, error);
     }
     if (self->sections->len >= MSK_FENCE_FILE_MAX_SECTIONS) {
         return refuse(self, line, error, "the file is limited to %u sections",
                       MSK_FENCE_FILE_MAX_SECTIONS);
     }
-    Section *section = g_new0(Section, 1);
-
-    section->title = g_strdup(title);
-    section->host = msk_host_name_key(host);
-    section->label = g_strchug(g_ascii_strdown(title + strlen(host), -1));
-    section->line = line;
-    section->device = msk_fence_device_new();
-    g_ptr_array_add(self->sections, section);
-    return index_section(self, section, error);
+    self->current = section_new(title, host, line);
+    g_ptr_array_add(self->sections, self->current);
+    return msk_fence_is_pattern(host) ? index_pattern(self, self->current, error)
+                                      : index_section(self, self->current, error);
 }
 
 /* @text: "name = value"; it is changed. */
 static bool
 read_option(const MskFenceFile *self, char *text, unsigned line, GError **error)
 {
-    const Section *section = g_ptr_array_index(self->sections, self->sections->len - 1);
+    const Section *section = self->current;
     size_t name_length = strcspn(text, "=");
     char *value = g_strstrip(text + name_length + 1);
     size_t length = strlen(value);
@@ -180,7 +241,12 @@ read_option(const MskFenceFile *self, char *text, unsigned line, GError **error)
                       "a comment follows the value; put the comment on a line of its own, or quote "
                       "the value if the # is part of it");
     }
-    return msk_fence_device_set(section->device, g_strchomp(text), value, &reason) ||
+    /* In the section of one host, braces have no meaning. */
+    bool is_literal = section->pattern == NULL && section != self->defaults;
+
+    return (msk_fence_device_set(section->device, g_strchomp(text), value, &reason) &&
+            (is_literal ||
+             msk_fence_pattern_check_option(section->pattern, text, value, &reason))) ||
            refuse_in(self, section, line, reason, error);
 }
 
@@ -195,12 +261,25 @@ read_line(MskFenceFile *self, char *text, unsigned line, GError **error)
         text[strlen(text) - 1] = '\0';
         return begin_section(self, text + 1, line, error);
     }
-    if (self->sections->len == 0 || strchr(text, '=') == NULL) {
+    if (self->current == NULL || strchr(text, '=') == NULL) {
         return refuse(
             self, line, error,
             "expected a [host] section, a name = value line inside a section, or a # comment");
     }
     return read_option(self, text, line, error);
+}
+
+static bool
+complete_section(const MskFenceFile *self, const Section *section, GError **error)
+{
+    g_autoptr(GError) reason = NULL;
+
+    return ((self->defaults == NULL ||
+             msk_fence_device_inherit(section->device, self->defaults->device, &reason)) &&
+            msk_fence_device_is_complete(section->device, &reason) &&
+            (section->pattern == NULL ||
+             msk_fence_pattern_check_device(section->device, &reason))) ||
+           refuse_in(self, section, section->line, reason, error);
 }
 
 MskFenceFile *
@@ -218,6 +297,7 @@ msk_fence_file_parse(const char *path, const char *content, size_t length, GErro
 
     self->path = g_strdup(path);
     self->sections = g_ptr_array_new_with_free_func(section_free);
+    self->patterns = g_ptr_array_new();
     self->by_name =
         g_hash_table_new_full(g_str_hash, g_str_equal, g_free, (GDestroyNotify) g_ptr_array_unref);
     for (char *at = text; *at != '\0'; line++) {
@@ -231,11 +311,7 @@ msk_fence_file_parse(const char *path, const char *content, size_t length, GErro
         at = next;
     }
     for (unsigned i = 0; i < self->sections->len; i++) {
-        const Section *section = g_ptr_array_index(self->sections, i);
-        g_autoptr(GError) reason = NULL;
-
-        if (!msk_fence_device_is_complete(section->device, &reason)) {
-            (void) refuse_in(self, section, section->line, reason, error); /* it is false */
+        if (!complete_section(self, g_ptr_array_index(self->sections, i), error)) {
             return NULL;
         }
     }
@@ -442,6 +518,78 @@ add_sections(const MskFenceFile *self, const GPtrArray *sections, MskFencePlan *
     return true;
 }
 
+/* Returns: (transfer container) */
+static GPtrArray *
+patterns_matching(const MskFenceFile *self, const char *host)
+{
+    GPtrArray *found = g_ptr_array_new();
+
+    for (unsigned i = 0; self != NULL && i < self->patterns->len; i++) {
+        Section *section = g_ptr_array_index(self->patterns, i);
+
+        if (msk_fence_pattern_matches(section->pattern, host)) {
+            g_ptr_array_add(found, section);
+        }
+    }
+    return found;
+}
+
+/* Whether one of @others has the same label, and names the host or is a narrower pattern. */
+static bool
+is_replaced(const Section *section, const GPtrArray *others)
+{
+    for (unsigned i = 0; i < others->len; i++) {
+        const Section *other = g_ptr_array_index(others, i);
+
+        if (g_str_equal(other->label, section->label) &&
+            (other->pattern == NULL ||
+             msk_fence_pattern_is_narrower(other->pattern, section->pattern))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* @named: the sections with the host's name. */
+static bool
+add_patterns(const MskFenceFile *self, const char *host, const GPtrArray *named, MskFencePlan *plan,
+             GError **error)
+{
+    g_autoptr(GPtrArray) matching = patterns_matching(self, host);
+    g_autoptr(GHashTable) by_label = g_hash_table_new(g_str_hash, g_str_equal);
+
+    for (unsigned i = 0; i < matching->len; i++) {
+        Section *section = g_ptr_array_index(matching, i);
+        const Section *rival = g_hash_table_lookup(by_label, section->label);
+        g_autoptr(GError) reason = NULL;
+
+        if (is_replaced(section, named) || is_replaced(section, matching)) {
+            continue;
+        }
+        if (rival != NULL) {
+            return refuse(self, rival->line, error,
+                          "sections [%s] and [%s] both match host %s; narrow one of them, or give "
+                          "the host a section of its own",
+                          rival->title, section->title, host);
+        }
+        g_autoptr(MskFenceDevice) device =
+            msk_fence_pattern_apply(section->pattern, section->device, host, &reason);
+
+        if (device == NULL || !msk_fence_plan_add(plan, device, &reason)) {
+            return refuse(self, section->line, error, "section [%s], for host %s: %s",
+                          section->title, host, reason->message);
+        }
+        g_hash_table_insert(by_label, section->label, section);
+    }
+    return true;
+}
+
+bool
+msk_fence_file_has_patterns(const MskFenceFile *self)
+{
+    return self != NULL && self->patterns->len > 0;
+}
+
 bool
 msk_fence_file_find(const MskFenceFile *self, const MskFenceHost *host, MskFencePlan **ret,
                     GError **error)
@@ -456,7 +604,8 @@ msk_fence_file_find(const MskFenceFile *self, const MskFenceHost *host, MskFence
     }
     if (plan->devices->len == 0 &&
         ((all->len > exact->len && !settle_similar_names(self, host, all, error)) ||
-         !add_sections(self, all, plan, error))) {
+         !add_sections(self, all, plan, error) ||
+         !add_patterns(self, host->name, all, plan, error))) {
         return false;
     }
     *ret = plan->devices->len > 0 ? g_steal_pointer(&plan) : NULL;
@@ -493,6 +642,7 @@ msk_fence_file_list_strays(const MskFenceFile *self, const GPtrArray *host_names
         g_autoptr(GPtrArray) sections =
             sections_matching(self, g_ptr_array_index(host_names, i), MSK_HOST_NAME_SHORT_AND_FULL);
 
+        g_ptr_array_extend_and_steal(sections, patterns_matching(self, host_names->pdata[i]));
         for (unsigned j = 0; j < sections->len; j++) {
             (void) g_hash_table_add(used, g_ptr_array_index(sections, j)); /* if it is new */
         }

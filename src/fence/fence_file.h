@@ -5,6 +5,7 @@
  * fence_file: the file of fencing devices, [fencing] devices_file. It holds secrets, so it is
  * refused when anybody but its owner may read or write it, unless a container's mount protects it.
  * Whatever could be read in two ways is refused with its line. Lines end in LF, CRLF or CR.
+ * A section is named after a host or is a pattern (fence_pattern.h), and inherits from [DEFAULT].
  *
  * Threads: any; a parsed file never changes.
  */
@@ -15,6 +16,7 @@
 
 #define MSK_FENCE_FILE_MAX_BYTES    4194304u
 #define MSK_FENCE_FILE_MAX_SECTIONS 16384u
+#define MSK_FENCE_FILE_MAX_PATTERNS 256u
 
 typedef struct MskFenceFile MskFenceFile;
 
@@ -61,10 +63,12 @@ typedef struct {
  * msk_fence_file_find: the devices of one host. They come from the sections with its name, in any
  * letter case and with or without a domain, unless that is another host's name. Devices in its
  * control_attributes are used instead when no section has the host's name with the same domain.
+ * Unless those are used, patterns add the labels that the host's own sections lack.
  * @self: (nullable) NULL: there is no file.
  * @ret: (out) (transfer full) (nullable) NULL when the host has no devices.
  * @error: %MSK_ERROR_INVALID when a section may mean several hosts, two sections mean the same
- *   device, or the attributes are wrong; or that of list_names().
+ *   device, a pattern does not work for this host, or the attributes are wrong; or that of
+ * list_names().
  */
 bool msk_fence_file_find(const MskFenceFile *self, const MskFenceHost *host, MskFencePlan **ret,
                          GError **error);
@@ -73,7 +77,11 @@ bool msk_fence_file_find(const MskFenceFile *self, const MskFenceHost *host, Msk
  *  @self: (nullable) */
 bool msk_fence_file_overrides(const MskFenceFile *self, const char *host);
 
-/** msk_fence_file_each: calls @visit for each section. @self: (nullable) */
+/** msk_fence_file_has_patterns: @self: (nullable) */
+bool msk_fence_file_has_patterns(const MskFenceFile *self);
+
+/** msk_fence_file_each: calls @visit for each section; a pattern is as it was written.
+ *  @self: (nullable) */
 void msk_fence_file_each(const MskFenceFile *self,
                          void (*visit)(const char *host, const MskFenceDevice *device, void *data),
                          void *data);

@@ -210,6 +210,44 @@ msk_fence_device_set(MskFenceDevice *self, const char *name, const char *value, 
     return add_input(self, name, value, error);
 }
 
+/* An agent prefers password_script to password, so each of the two overrides both. */
+static bool
+overrides(const MskFenceDevice *self, const char *name)
+{
+    g_autofree char *value = canonical_name(name);
+
+    if (g_str_has_suffix(value, "_script")) {
+        value[strlen(value) - strlen("_script")] = '\0';
+    }
+    g_autofree char *script = g_strconcat(value, "_script", NULL);
+
+    return msk_fence_device_has(self, value) || msk_fence_device_has(self, script);
+}
+
+bool
+msk_fence_device_inherit(MskFenceDevice *self, const MskFenceDevice *defaults, GError **error)
+{
+    if (self->agent == NULL) {
+        self->agent = g_strdup(defaults->agent);
+    } else if (defaults->agent != NULL && !g_str_equal(self->agent, defaults->agent)) {
+        return true;
+    }
+    g_autoptr(MskFenceDevice) own = msk_fence_device_copy(self);
+    g_auto(GStrv) lines = g_strsplit(defaults->input, "\n", -1);
+
+    self->level = msk_fence_device_has(own, "level") ? own->level : defaults->level;
+    self->timeout_s = msk_fence_device_has(own, "timeout") ? own->timeout_s : defaults->timeout_s;
+    for (char **line = lines; *line != NULL && **line != '\0'; line++) {
+        char *value = *line + strcspn(*line, "=");
+
+        *value++ = '\0';
+        if (!overrides(own, *line) && !msk_fence_device_set(self, *line, value, error)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool
 msk_fence_device_is_complete(const MskFenceDevice *self, GError **error)
 {

@@ -59,6 +59,11 @@ bool msk_fence_device_set(MskFenceDevice *self, const char *name, const char *va
 /** msk_fence_device_has: whether the option is set, under this name or an alias. */
 bool msk_fence_device_has(const MskFenceDevice *self, const char *name);
 
+/** msk_fence_device_inherit: adds the options of @defaults that it lacks. If the two name different
+ *  agents it adds none, so that the password of the BMCs is not sent to a power strip.
+ *  @error: %MSK_ERROR_INVALID if they become too many. */
+bool msk_fence_device_inherit(MskFenceDevice *self, const MskFenceDevice *defaults, GError **error);
+
 /** msk_fence_device_is_complete: @error: %MSK_ERROR_INVALID when it has no agent. */
 bool msk_fence_device_is_complete(const MskFenceDevice *self, GError **error);
 

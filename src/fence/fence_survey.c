@@ -27,11 +27,53 @@ new_groups(void)
                                  (GDestroyNotify) g_ptr_array_unref);
 }
 
+/* ---- the devices of a host --------------------------------------------------------------- */
+
+static char *
+short_name(const char *name)
+{
+    return g_ascii_strdown(name, (ssize_t) strcspn(name, "."));
+}
+
+static GPtrArray *
+share_names(const void *names, G_GNUC_UNUSED GError **error)
+{
+    return g_ptr_array_ref((GPtrArray *) (uintptr_t) names);
+}
+
+/* Only hosts with the same short name can be meant by one section.
+ * Returns: (transfer full) a short name to the names of its hosts. */
+static GHashTable *
+group_namesakes(const GPtrArray *hosts)
+{
+    GHashTable *namesakes = new_groups();
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(hosts, i);
+        g_autofree char *key = short_name(host->name);
+
+        add_to_group(namesakes, key, host->name, NULL);
+    }
+    return namesakes;
+}
+
+static bool
+find_devices(const MskFenceFile *file, const MskHost *host, GHashTable *namesakes,
+             MskFencePlan **ret, GError **error)
+{
+    g_autofree char *key = short_name(host->name);
+    const MskFenceHost wanted = {host->name, host->control_attributes, share_names,
+                                 g_hash_table_lookup(namesakes, key)};
+
+    return msk_fence_file_find(file, &wanted, ret, error);
+}
+
 /* ---- devices that two hosts share -------------------------------------------------------- */
 
 typedef struct {
     char *host;
     char *address;
+    MskHostNameMatch same_host; /* how closely a name has to match @host to mean it */
 } Claim;
 
 static void
@@ -53,15 +95,39 @@ switched_address(const MskFenceDevice *device)
 }
 
 static void
-add_claim(const char *host, const MskFenceDevice *device, void *claims)
+add_claim_as(const char *host, const MskFenceDevice *device, MskHostNameMatch same_host,
+             GHashTable *claims)
 {
-    Claim claim = {.address = switched_address(device)};
+    Claim claim = {.address = switched_address(device), .same_host = same_host};
 
     if (claim.address != NULL) {
         g_autofree char *key = g_strndup(claim.address, strcspn(claim.address, " "));
 
         claim.host = g_strdup(host);
         add_to_group(claims, key, g_memdup2(&claim, sizeof claim), free_claim);
+    }
+}
+
+static void
+add_claim(const char *host, const MskFenceDevice *device, void *claims)
+{
+    add_claim_as(host, device, MSK_HOST_NAME_SHORT_AND_FULL, claims);
+}
+
+/* These have the names of the segments, in which cmp1 and cmp1.a are two hosts. */
+static void
+add_claims_of_patterns(const MskFenceFile *file, const GPtrArray *hosts, GHashTable *claims)
+{
+    g_autoptr(GHashTable) namesakes = group_namesakes(hosts);
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(hosts, i);
+        g_autoptr(MskFencePlan) plan = NULL;
+
+        (void) find_devices(file, host, namesakes, &plan, NULL); /* else it has no device */
+        for (unsigned k = 0; plan != NULL && k < plan->devices->len; k++) {
+            add_claim_as(host->name, plan->devices->pdata[k], MSK_HOST_NAME_SAME_LABELS, claims);
+        }
     }
 }
 
@@ -73,6 +139,9 @@ list_claims(const MskFenceFile *file, const GPtrArray *hosts)
     GHashTable *claims = new_groups();
 
     msk_fence_file_each(file, add_claim, claims);
+    if (msk_fence_file_has_patterns(file)) {
+        add_claims_of_patterns(file, hosts, claims);
+    }
     for (unsigned i = 0; i < hosts->len; i++) {
         const MskHost *host = g_ptr_array_index(hosts, i);
         g_autoptr(MskFencePlan) plan = msk_fence_plan_from_attributes(
@@ -96,7 +165,7 @@ distrust_if_shared(GHashTable *claims, const char *host, MskFenceDevice *device)
         const Claim *other = g_ptr_array_index(similar, i);
 
         if (msk_fence_addresses_overlap(address, other->address) &&
-            msk_host_name_match(other->host, host) < MSK_HOST_NAME_SHORT_AND_FULL) {
+            msk_host_name_match(other->host, host) < other->same_host) {
             device->trust = MSK_DEVICE_SHARED;
             g_free(device->distrust);
             device->distrust = g_strdup_printf("%s %s, a fence device of host %s, %s host %s",
@@ -176,18 +245,6 @@ free_host_devices(void *data)
     g_free(self);
 }
 
-static char *
-short_name(const char *name)
-{
-    return g_ascii_strdown(name, (ssize_t) strcspn(name, "."));
-}
-
-static GPtrArray *
-share_names(const void *names, G_GNUC_UNUSED GError **error)
-{
-    return g_ptr_array_ref((GPtrArray *) (uintptr_t) names);
-}
-
 GPtrArray *
 msk_fence_survey(MskStore *store, const MskFenceFile *file, const GPtrArray *hosts, GError **error)
 {
@@ -198,8 +255,7 @@ msk_fence_survey(MskStore *store, const MskFenceFile *file, const GPtrArray *hos
     }
     g_autoptr(GHashTable) claims = list_claims(file, hosts);
     g_autoptr(GHashTable) checks_of = new_groups();
-    /* Only hosts with the same short name can be meant by one section. */
-    g_autoptr(GHashTable) namesakes = new_groups();
+    g_autoptr(GHashTable) namesakes = group_namesakes(hosts);
     GPtrArray *all = g_ptr_array_new_with_free_func(free_host_devices);
 
     for (unsigned i = 0; checks != NULL && i < checks->len; i++) {
@@ -209,20 +265,11 @@ msk_fence_survey(MskStore *store, const MskFenceFile *file, const GPtrArray *hos
     }
     for (unsigned i = 0; i < hosts->len; i++) {
         const MskHost *host = g_ptr_array_index(hosts, i);
-        g_autofree char *key = short_name(host->name);
-
-        add_to_group(namesakes, key, host->name, NULL);
-    }
-    for (unsigned i = 0; i < hosts->len; i++) {
-        const MskHost *host = g_ptr_array_index(hosts, i);
-        g_autofree char *key = short_name(host->name);
-        const MskFenceHost wanted = {host->name, host->control_attributes, share_names,
-                                     g_hash_table_lookup(namesakes, key)};
         MskHostDevices *one = g_new0(MskHostDevices, 1);
         g_autoptr(GError) mistake = NULL;
 
         one->host = msk_host_copy(host);
-        if (!msk_fence_file_find(file, &wanted, &one->plan, &mistake)) {
+        if (!find_devices(file, host, namesakes, &one->plan, &mistake)) {
             one->mistake = g_strdup(mistake->message);
         }
         judge(one->plan, host->name, claims, g_hash_table_lookup(checks_of, host->uuid));
