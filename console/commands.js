@@ -87,6 +87,16 @@ export const COMMANDS = {
         label: "Resume recovery", rule: "recovery:resume", route: "recovery/resume",
         effect: "Hosts that are still missing are fenced and evacuated, unless a pause remains.",
         sends: ["segment"] },
+    "segment follow": {
+        label: "Follow Nova", rule: "segments:follow", route: "segments/{segment}/follow",
+        effect: "Nova's hosts are added to this segment, now and as they appear. No host is " +
+            "removed or moved. Choose one of the three.", hasPreview: true,
+        fields: [{ key: "aggregate", label: "An aggregate" },
+                 { key: "zone", label: "An availability zone" },
+                 { key: "all_hosts", type: "checkbox", label: "All compute hosts" }] },
+    "segment unfollow": {
+        label: "Stop following", rule: "segments:follow", route: "segments/{segment}/unfollow",
+        effect: "No new host joins this segment by itself. Its hosts stay." },
     "instance give-up": {
         label: "Give up", rule: "instances:give-up", route: "instances/{instance}/give-up",
         effect: "The engine no longer tries to bring this instance back from its present " +
@@ -187,7 +197,8 @@ export function bodyOf(command, action, values) {
  * @returns {string}
  */
 export function lineOf(command, action, values) {
-    const subject = action.finding ?? action.work ?? action.instance ?? action.host;
+    const subject = action.finding ?? action.work ?? action.instance ?? action.host ??
+        action.segment;
     const options = Object.entries(optionsOf(command, action, values)).flatMap(([key, value]) =>
         [`--${key.replace(/_/g, "-")}`, ...value === true ? [] : [String(value)]]);
     const operands = [...command.route.includes("{") && subject ? [subject] : [],

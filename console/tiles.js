@@ -52,8 +52,21 @@ function drawDot(host) {
                         title: `${host.name}: ${text}`, tabIndex: -1 });
 }
 
-/** @param {Segment} segment with its hosts in order @param {boolean} hasDots */
-function drawSegment(segment, hasDots) {
+/** @param {Segment} segment @param {boolean} mayChange @returns {Child} */
+function drawSource({ name: segment, follows }, mayChange) {
+    return (follows || mayChange) && h("div.head.source", { key: "source" },
+        h("small", null, follows ? ["Follows ", name(follows.text)] : "Hosts are added by hand"),
+        mayChange && h("span.buttons.compact", null,
+            commandButton({ command: "segment follow", segment },
+                          follows ? { label: "Change" } : {}),
+            follows && commandButton({ command: "segment unfollow", segment })));
+}
+
+/**
+ * @param {Segment} segment with its hosts in order
+ * @param {boolean} hasDots @param {boolean} hasNova
+ */
+function drawSegment(segment, hasDots, hasNova) {
     const named = !hasDots ? segment.hosts
         : segment.hosts.slice(0, MAX_NAMED_IN_SEGMENT).filter((host) => rankOf(host) < FIRST_CALM);
 
@@ -69,7 +82,8 @@ function drawSegment(segment, hasDots) {
                     { command: "recovery pause", segment: segment.name }, { label: "Pause" }))),
         named.length > 0 && h("div.tiles", { key: "tiles" }, named.map(drawTile)),
         hasDots && h("div.dots", { key: "dots", "aria-hidden": "true" },
-                     segment.hosts.slice(named.length).map(drawDot)));
+                     segment.hosts.slice(named.length).map(drawDot)),
+        drawSource(segment, hasNova && !hasDots));
 }
 
 /**
@@ -107,5 +121,5 @@ export function drawHosts(summary, filter) {
             ? nothing("There is no segment yet. Create one with masakari-manage segment add.")
             : segments.length === 0 && nothing("No host fits."),
         h("div.segments", { key: "segments", class: hasDots && segments.length > 2 && "many" },
-          segments.map((segment) => drawSegment(segment, hasDots))));
+          segments.map((segment) => drawSegment(segment, hasDots, summary.backend === "nova"))));
 }

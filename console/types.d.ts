@@ -59,6 +59,7 @@ interface Segment {
     name: string;
     enabled: boolean;
     paused: boolean;
+    follows: { text: string } | null;
     hosts: Tile[];
 }
 

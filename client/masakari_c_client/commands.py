@@ -98,6 +98,19 @@ class Resume(Post):
     options = (SEGMENT,)
 
 
+class SegmentFollow(Post):
+    """Add Nova's hosts to a segment, now and as they appear"""
+    route = "segments/{segment}/follow"
+    options = (Option("--aggregate", "The hosts of this aggregate", metavar="<name>"),
+               Option("--zone", "The hosts of this availability zone", metavar="<name>"),
+               flag("--all-hosts", "All compute hosts that no other segment follows"), DRY_RUN)
+
+
+class SegmentUnfollow(Post):
+    """Stop adding Nova's hosts to a segment; its hosts stay"""
+    route = "segments/{segment}/unfollow"
+
+
 class HostConfirmOff(OfHost):
     """Confirm that a host is powered off, so that it is evacuated. If it still runs, its instances
     run twice and corrupt their disks"""

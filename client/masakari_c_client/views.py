@@ -44,7 +44,13 @@ class Segments(List):
     """List the failover segments with their hosts and pauses"""
     route = member = "segments"
     options = (HOST, SEGMENT)
-    columns = ("name", "enabled", "paused", "recovery_method", "in_service", "reserved")
+    columns = ("name", "enabled", "paused", "recovery_method", "follows", "in_service", "reserved")
+
+    def rows(self, arguments: argparse.Namespace) -> list[Json]:
+        rows = super().rows(arguments)
+        if arguments.formatter != "table":
+            return rows
+        return [{**row, "follows": (row.get("follows") or {}).get("text")} for row in rows]
 
 
 class Hosts(List):

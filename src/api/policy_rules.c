@@ -122,6 +122,8 @@ const MskPolicyDefault msk_policy_rules[] = {
         "/hosts/{name}/retry"),
     OWN("recovery:cancel", OPERATOR, "End the recovery of a host, an instance or a notification.",
         "POST", "/hosts/{name}/cancel"),
+    OWN("segments:follow", OPERATOR, "Have Nova's hosts added to a segment, or end that.", "POST",
+        "/segments/{name}/follow"),
     OWN("hosts:confirm-off", OPERATOR, "Confirm that a failed host is powered off.", "POST",
         "/hosts/{name}/confirm-off"),
     OWN("hosts:fence", OPERATOR, "Have a host fenced that has lost its storage.", "POST",

@@ -301,9 +301,9 @@ outdates_forecast(MskEventKind kind)
 {
     return kind == MSK_EVENT_HOST_IN_SERVICE || kind == MSK_EVENT_HOST_DOWN ||
            kind == MSK_EVENT_HOST_MAINTENANCE || kind == MSK_EVENT_HOST_ADDED ||
-           kind == MSK_EVENT_HOST_CHANGED || kind == MSK_EVENT_HOST_REMOVED ||
-           kind == MSK_EVENT_SEGMENT_CHANGED || kind == MSK_EVENT_WORK_DONE ||
-           kind == MSK_EVENT_WORK_ABANDONED;
+           kind == MSK_EVENT_HOST_JOINED || kind == MSK_EVENT_HOST_CHANGED ||
+           kind == MSK_EVENT_HOST_REMOVED || kind == MSK_EVENT_SEGMENT_CHANGED ||
+           kind == MSK_EVENT_WORK_DONE || kind == MSK_EVENT_WORK_ABANDONED;
 }
 
 /* The views show the stored forecast, so it follows an evacuation or a drain soon. */

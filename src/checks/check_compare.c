@@ -8,6 +8,7 @@
 #include "base/host_name.h"
 #include "compute/nova_client.h"
 #include "engine/nova/compute_service.h"
+#include "join/roster.h"
 
 #include <string.h>
 
@@ -133,17 +134,49 @@ tell_service(const MskCheck *self, const MskHost *host, const MskComputeService 
     }
 }
 
+#define IN_NO_SEGMENT "no segment has " MSK_HOST ", so no instance there is recovered"
+
+/* @roster: (nullable) */
+static void
+tell_outsider(const MskRoster *roster, const char *host, GPtrArray *findings)
+{
+    const MskAbout *about = MSK_AS(MSK_FOUND_HOST_IN_NO_SEGMENT, .host_name = host);
+    const MskRosterEntry *entry =
+        roster != NULL ? g_hash_table_lookup(roster->entries, host) : NULL;
+
+    /* The first two have no instance to recover, and the third is a finding of its own. */
+    if (entry != NULL &&
+        (entry->standing == MSK_STANDING_PROXY || entry->standing == MSK_STANDING_NO_HYPERVISOR ||
+         entry->standing == MSK_STANDING_CLAIMED_TWICE)) {
+        return;
+    }
+    if (entry == NULL || entry->claim == NULL) {
+        msk_found(findings, about, MSK_ADD_HOST_REMEDY, IN_NO_SEGMENT);
+        return;
+    }
+    g_autofree char *obstacle = msk_roster_obstacle(roster, entry);
+    g_autofree char *segment = msk_quoted(entry->claim->segment);
+    g_autofree char *remedy = g_strdup_printf(
+        "%s, run: masakari-manage host add " MSK_HOST " --segment %s",
+        entry->standing == MSK_STANDING_REMOVED
+            ? "if it is retired, disable or delete its compute service; to have it back"
+        : obstacle != NULL ? "it joins by itself once that has changed; to add it now"
+                           : "an engine adds it within [DEFAULT] join_interval; to add it now",
+        segment);
+
+    msk_found(findings, about, remedy, IN_NO_SEGMENT "%s%s", obstacle != NULL ? ": " : "",
+              obstacle != NULL ? obstacle : "");
+}
+
 /* @unclaimed: the services that no host of a segment means. */
 static void
-tell_outside(const GPtrArray *services, GHashTable *unclaimed, GPtrArray *findings)
+tell_outside(const MskFacts *facts, GHashTable *unclaimed, GPtrArray *findings)
 {
-    for (unsigned i = 0; i < services->len; i++) {
-        const MskComputeService *service = g_ptr_array_index(services, i);
+    for (unsigned i = 0; i < facts->services->len; i++) {
+        const MskComputeService *service = g_ptr_array_index(facts->services, i);
 
         if (g_hash_table_remove(unclaimed, service->host) && service->enabled) {
-            msk_found(findings, MSK_AS(MSK_FOUND_HOST_IN_NO_SEGMENT, .host_name = service->host),
-                      MSK_ADD_HOST_REMEDY,
-                      "no segment has " MSK_HOST ", so no instance there is recovered");
+            tell_outsider(facts->roster, service->host, findings);
         }
     }
 }
@@ -218,7 +251,7 @@ msk_check_names(MskCheck *self)
                   "Nova shows nova-compute as down on most hosts, so evacuations wait");
     }
     if (facts->hosts->len > 0) {
-        tell_outside(facts->services, unclaimed, self->findings);
+        tell_outside(facts, unclaimed, self->findings);
     }
     if (n_good > 0) {
         msk_found_ok(self->findings, "names", "%u of %u hosts are in Nova under the same name",
@@ -281,10 +314,13 @@ msk_check_segments(MskCheck *self)
         return;
     }
     if (facts->hosts->len == 0) {
-        msk_found(
-            self->findings, MSK_AS(MSK_FOUND_NO_HOSTS),
-            "add the compute hosts: masakari-manage segment add, then masakari-manage host add",
-            "no host is in any segment, so no failure is taken");
+        msk_found(self->findings, MSK_AS(MSK_FOUND_NO_HOSTS),
+                  self->run->site->has_inventory
+                      ? "add the compute hosts: masakari-manage segment add, then masakari-manage "
+                        "host add"
+                      : "add the compute hosts: masakari-manage segment add, then masakari-manage "
+                        "segment follow or masakari-manage host add",
+                  "no host is in any segment, so no failure is taken");
         return;
     }
     for (unsigned i = 0; i < facts->segments->len; i++) {

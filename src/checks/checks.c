@@ -3,6 +3,7 @@
 
 #include "base/task.h"
 #include "engine/host/liveness.h"
+#include "join/roster_reader.h"
 #include "store/db/store_options.h"
 
 #define N_AT_ONCE 16 /* queries of one kind */
@@ -33,6 +34,7 @@ static const MskSiteKind kvm_hosts = {
 struct MskCheckSession {
     GMutex store_lock; /* held while the store is opened */
     MskStore *store;
+    MskRosterReader *roster_reader; /* one check uses it, and never runs twice at a time */
 
     GMutex lock; /* guards the following fields */
     GCond changed;
@@ -59,6 +61,7 @@ clear_session(void *data)
 
     msk_store_free(self->store);
     msk_nova_link_free(self->nova);
+    msk_roster_reader_free(self->roster_reader);
     g_cond_clear(&self->changed);
     g_mutex_clear(&self->lock);
     g_mutex_clear(&self->store_lock);
@@ -97,6 +100,18 @@ msk_check_session_nova(MskCheckSession *self, MskConfig *config, GError **error)
 
     g_mutex_unlock(&self->lock);
     return nova;
+}
+
+MskRosterReader *
+msk_check_session_roster_reader(const MskCheckRun *run)
+{
+    MskCheckSession *self = run->session;
+
+    if (self->roster_reader == NULL) {
+        self->roster_reader =
+            msk_roster_reader_new(run->config, (int64_t) run->timeout_s * G_USEC_PER_SEC / 2, NULL);
+    }
+    return self->roster_reader;
 }
 
 void
@@ -152,6 +167,7 @@ take_facts(MskFacts *to, MskFacts *from)
     TAKE(survey);
     TAKE(hypervisors);
     TAKE(cluster);
+    TAKE(roster);
     to->may_have_cells = to->may_have_cells || from->may_have_cells;
     to->nova_answers = to->nova_answers || from->nova_answers;
     to->is_read_only = to->is_read_only || from->is_read_only;
@@ -176,6 +192,7 @@ clear_facts(MskFacts *self)
     g_clear_pointer(&self->survey, msk_survey_free);
     g_clear_pointer(&self->hypervisors, g_ptr_array_unref);
     g_clear_pointer(&self->cluster, msk_cluster_state_free);
+    g_clear_pointer(&self->roster, msk_roster_free);
 }
 
 bool

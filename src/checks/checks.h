@@ -52,6 +52,7 @@ typedef enum {
     MSK_CHECK_KVM_HOST,
     MSK_CHECK_KVM_SURVEY,
     MSK_CHECK_SEGMENTS,
+    MSK_CHECK_SOURCES,
     MSK_CHECK_NAMES,
     MSK_CHECK_API,
     MSK_CHECK_ACCESS,
@@ -91,6 +92,7 @@ struct MskFacts {
     MskSurvey *survey;      /* all instances; with Nova, without the room, which is in: */
     GPtrArray *hypervisors; /* MskHypervisor */
     MskClusterState *cluster;
+    struct MskRoster *roster;  /* where each of @services stands with the segments */
     bool may_have_cells;       /* Nova has several conductors, or does not show any */
     bool nova_answers;         /* even if only to refuse the list of services */
     bool is_read_only;         /* the database, so no lease is renewed and nobody can check in */
@@ -168,6 +170,10 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskCheckSession, msk_check_session_unref)
  *  Returns: (nullable) (owned by @self) */
 MskStore *msk_check_session_store(MskCheckSession *self, const MskConfig *config, GError **error);
 MskNovaLink *msk_check_session_nova(MskCheckSession *self, MskConfig *config, GError **error);
+
+/** msk_check_session_roster_reader: for msk_check_sources() alone.
+ *  Returns: (nullable) (owned by the session) NULL if the options for Nova are wrong. */
+struct MskRosterReader *msk_check_session_roster_reader(const MskCheckRun *run);
 
 /** msk_check_session_stop: ends all waits of the session, now and later. Any thread. */
 void msk_check_session_stop(MskCheckSession *self);
@@ -267,6 +273,7 @@ void msk_check_broker(MskCheck *self);
 void msk_check_keystone(MskCheck *self);
 void msk_check_nova_login(MskCheck *self);
 void msk_check_nova(MskCheck *self);
+void msk_check_sources(MskCheck *self);
 void msk_check_nova_survey(MskCheck *self);
 void msk_check_kvm_survey(MskCheck *self);
 void msk_check_permissions(MskCheck *self);

@@ -13,6 +13,7 @@
 #include "fence/agent_options.h"
 #include "fence/device_check.h"
 #include "fence/fence_file.h"
+#include "join/joiner.h"
 #include "operate/commands/runner.h"
 #include "program/compute_new.h"
 #include "program/metrics_endpoint.h"
@@ -30,6 +31,7 @@ typedef struct {
     MskEngineService *service;
     MskBackgroundChecks *checks; /* (nullable) */
     MskCommandRunner *commands;
+    MskJoiner *joiner;      /* (nullable) */
     MskHttpServer *metrics; /* (nullable) */
 } Engine;
 
@@ -37,7 +39,8 @@ static void
 engine_main_free(Engine *self)
 {
     msk_background_checks_stop(self->checks);
-    if (!msk_command_runner_free(self->commands) || !msk_engine_service_free(self->service)) {
+    if (!msk_joiner_stop(self->joiner) || !msk_command_runner_free(self->commands) ||
+        !msk_engine_service_free(self->service)) {
         return;
     }
     msk_http_server_free(self->metrics);
@@ -106,6 +109,7 @@ start(MskProgram *program, GError **error)
     }
     self->checks = msk_background_checks_start(config, msk_engine_store(self->engine));
     self->commands = msk_command_runner_new(config, msk_engine_store(self->engine), self->events);
+    self->joiner = msk_joiner_start(config, msk_engine_store(self->engine), self->events);
     msk_program_set_data(program, g_steal_pointer(&self));
     return true;
 }

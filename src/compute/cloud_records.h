@@ -166,6 +166,8 @@ typedef struct {
 typedef struct {
     char *host;
     char *id;
+    bool is_proxy;    /* its nova-compute only drives other machines, as with Ironic */
+    bool has_servers; /* when its nova-compute last counted them */
     /* Set by msk_compute_read_room(). */
     bool is_read;
     bool is_partial;   /* its inventory is, so its room is not known */

@@ -608,7 +608,13 @@ msk_nova_parse_hypervisor_ids(const char *body, size_t length, GPtrArray *into, 
 
         id = text_of(object, "id");
         if (id != NULL && host != NULL) {
-            g_ptr_array_add(into, msk_hypervisor_new(host, id));
+            MskHypervisor *one = msk_hypervisor_new(host, id);
+            const char *type = text_of(object, "hypervisor_type");
+
+            one->is_proxy =
+                type != NULL && (g_str_equal(type, "ironic") || g_str_has_prefix(type, "VMware"));
+            one->has_servers = json_integer_value(json_object_get(object, "running_vms")) > 0;
+            g_ptr_array_add(into, one);
         }
     }
     *ret_marker = next_marker(json_object_get(root, "hypervisors_links"), id);

@@ -31,6 +31,7 @@ operate_views = files(
 operate_commands = files(
   'commands/delegation.c',
   'commands/finding_commands.c',
+  'commands/follow_commands.c',
   'commands/host_commands.c',
   'commands/inventory_commands.c',
   'commands/operation.c',

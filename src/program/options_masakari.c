@@ -44,6 +44,21 @@ static const MskOption checks[] = {
              "monitor has posted a notification or a storage report."},
 };
 
+/* So is src/join. */
+static const MskOption join[] = {
+    {.group = "DEFAULT",
+     .name = "join_interval",
+     .type = MSK_OPTION_INT,
+     .initial = "30",
+     .unit = "seconds",
+     .has_bounds = true,
+     .min = 1,
+     .max = 3600,
+     .own = true,
+     .help = "How often masakari-engine looks for new hosts in Nova, if a segment follows an "
+             "aggregate, a zone or all compute hosts (masakari-manage segment follow)."},
+};
+
 void
 msk_options_masakari(MskConfigSchema *schema)
 {
@@ -56,6 +71,7 @@ msk_options_masakari(MskConfigSchema *schema)
     msk_compute_add_options(schema);
     msk_nova_link_add_options(schema);
     msk_engine_add_options(schema);
+    msk_config_schema_add(schema, join, G_N_ELEMENTS(join));
     msk_config_schema_add(schema, checks, G_N_ELEMENTS(checks));
     msk_metrics_add_options(schema);
     msk_config_schema_add(schema, metrics_ports, G_N_ELEMENTS(metrics_ports));

@@ -236,6 +236,10 @@ const MskRestRoute msk_rest_command_routes[] = {
          {{"segment", TEXT}, {"for", TEXT}}),
     POST("recovery/resume", "recovery:resume", "recovery resume", NULL, {{"segment", TEXT}}),
 
+    POST("segments/{name}/follow", "segments:follow", "segment follow", "segment",
+         {{"aggregate", TEXT}, {"zone", TEXT}, {"all_hosts", FLAG}, {"dry_run", FLAG}}),
+    POST("segments/{name}/unfollow", "segments:follow", "segment unfollow", "segment"),
+
     POST("hosts/{name}/confirm-off", "hosts:confirm-off", "host confirm-off", "host",
          {{"confirm", REQUIRED}, {"failure_id", TEXT_OR_NULL}, {"dry_run", FLAG}}),
     POST("hosts/{name}/fence", "hosts:fence", "host fence", "host",

@@ -167,6 +167,14 @@ def test_lists_follow_pages_and_have_their_columns(site, ha, commands):
         ha("host show 'no such?'")
 
 
+def test_a_segment_follows_nova(site, ha):
+    site.nova.add_host("cmp4")
+    site.engine()
+    assert "Added 1 host: cmp4" in ha("segment follow 'rack 1' --all-hosts")["messages"]
+    assert "| all compute hosts |" in ha("segment list", table=True)
+    assert ha("segment unfollow 'rack 1'")["result"] == "done"
+
+
 def test_a_drain_is_waited_for(site, ha):
     site.nova.boot("cmp1")
     site.engine()

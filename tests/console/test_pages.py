@@ -144,6 +144,7 @@ def test_each_command_fits_its_route_and_masakari_manage(tab, cloud):
                 const [noun, verb, value] = key.split(" ");
                 const action = {command: `${noun} ${verb}`, value, ...{
                     instance: {instance: "no such"}, work: {work: "no such"},
+                    segment: {segment: "no such"},
                     monitor: {host: "no such", value: "hostmonitor"},
                     finding: {finding: "monitor_dead", host: "no such"}}[noun] ??
                     (command.sends?.includes("segment") ? {segment: "no such"} : {host: "-it's"})};

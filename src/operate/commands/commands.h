@@ -54,6 +54,12 @@ bool msk_operate_host_add(MskOperation *op, GError **error);
 bool msk_operate_host_remove(MskOperation *op, GError **error);
 bool msk_operate_host_maintenance(MskOperation *op, GError **error);
 
+/* follow_commands.c */
+bool msk_operate_segment_follow(MskOperation *op, GError **error);
+bool msk_operate_segment_unfollow(MskOperation *op, GError **error);
+/** msk_operation_say_stays_out: if any segment follows Nova. */
+bool msk_operation_say_stays_out(MskOperation *op, const MskHost *removed, GError **error);
+
 /* host_commands.c */
 bool msk_operate_host_fence(MskOperation *op, GError **error);
 bool msk_operate_host_confirm_off(MskOperation *op, GError **error);

@@ -458,7 +458,8 @@ msk_operate_host_remove(MskOperation *op, GError **error)
         return false;
     }
     msk_operation_say(op, "Removed host %s from segment %s.", host->name, host->segment->name);
-    if (!name_unstopped_instances(op, status, error)) {
+    if (!msk_operation_say_stays_out(op, host, error) ||
+        !name_unstopped_instances(op, status, error)) {
         return false;
     }
     if (is_unfinished) {

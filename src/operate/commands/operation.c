@@ -19,6 +19,8 @@ static const struct {
     {"segment add", msk_operate_segment_add},
     {"segment update", msk_operate_segment_update},
     {"segment remove", msk_operate_segment_remove},
+    {"segment follow", msk_operate_segment_follow},
+    {"segment unfollow", msk_operate_segment_unfollow},
     {"host add", msk_operate_host_add},
     {"host remove", msk_operate_host_remove},
     {"host maintenance", msk_operate_host_maintenance},

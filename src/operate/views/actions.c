@@ -64,6 +64,9 @@ msk_finding_actions_json(const MskFinding *finding)
     } else if (host != NULL && (msk_finding_is(finding, MSK_FOUND_HOST_DOWN) ||
                                 msk_finding_is(finding, MSK_FOUND_MAY_RUN_TWICE))) {
         msk_json_push(all, describe((Action){"host return", .host = host}));
+    } else if (msk_finding_is(finding, MSK_FOUND_SOURCE_MISSING)) {
+        msk_json_push(all, describe((Action){"segment follow", .segment = finding->segment}));
+        msk_json_push(all, describe((Action){"segment unfollow", .segment = finding->segment}));
     } else if (msk_finding_is(finding, MSK_FOUND_RECOVERY_PAUSED)) {
         msk_json_push(all, describe((Action){"recovery resume", .segment = finding->segment}));
     }

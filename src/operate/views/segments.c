@@ -2,7 +2,8 @@
 
 /* The view of the failover segments. */
 
-#include "operate/views/view.h"
+#include "operate/views/segments.h"
+
 #include "store/records/host_states.h"
 #include "store/tables/segment_rows.h"
 
@@ -37,15 +38,30 @@ members_of(GHashTable *members, char *segment_uuid)
     return found;
 }
 
-static json_t *
-describe(const MskSegment *segment, const Members *members, bool is_paused)
+json_t *
+msk_source_json(const MskSegmentSource *source)
 {
-    return json_pack("{s:o, s:o, s:b, s:b, s:o, s:O, s:O, s:i, s:o}", "name",
+    if (source == NULL) {
+        return json_null();
+    }
+    g_autofree char *text = msk_source_text(source);
+
+    return json_pack("{s:s, s:o, s:o}", "kind", msk_source_kind_name(source->kind), "name",
+                     msk_json_text(source->kind != MSK_SOURCE_ALL_HOSTS ? source->name : NULL),
+                     "text", msk_json_text(text));
+}
+
+static json_t *
+describe(const MskSegment *segment, const Members *members, bool is_paused,
+         const GPtrArray *sources)
+{
+    return json_pack("{s:o, s:o, s:b, s:b, s:o, s:o, s:O, s:O, s:i, s:o}", "name",
                      msk_json_text(segment->name), "uuid", msk_json_text(segment->uuid), "enabled",
                      segment->enabled, "paused", is_paused, "recovery_method",
-                     msk_json_text(segment->recovery_method), "hosts", members->names, "reserved",
-                     members->reserved, "in_service", members->n_in_service, "description",
-                     msk_json_text(segment->description));
+                     msk_json_text(segment->recovery_method), "follows",
+                     msk_source_json(msk_source_find(sources, segment->uuid)), "hosts",
+                     members->names, "reserved", members->reserved, "in_service",
+                     members->n_in_service, "description", msk_json_text(segment->description));
 }
 
 json_t *
@@ -58,12 +74,14 @@ msk_view_segments(const MskViewQuery *query, GError **error)
     g_autoptr(MskSegment) chosen = NULL;
     g_auto(MskHostOverview) overview = {0};
     g_autoptr(GPtrArray) segments = NULL;
+    g_autoptr(GPtrArray) sources = NULL;
     g_autoptr(GPtrArray) hosts = NULL;
     g_autoptr(GHashTable) members =
         g_hash_table_new_full(g_str_hash, g_str_equal, NULL, free_members);
 
     if (!msk_view_find_place(query, &host, &chosen, error) ||
         msk_store_segment_list(query->store, &any, &all, &segments, error) != MSK_STORE_DONE ||
+        msk_store_sources(query->store, &sources, error) != MSK_STORE_DONE ||
         msk_store_host_records(query->store, NULL, &hosts, error) != MSK_STORE_DONE ||
         msk_store_host_overview(query->store, &overview, error) != MSK_STORE_DONE) {
         return NULL;
@@ -87,7 +105,8 @@ msk_view_segments(const MskViewQuery *query, GError **error)
         if ((chosen == NULL || g_str_equal(chosen->uuid, segment->uuid)) &&
             (host == NULL || g_str_equal(host->failover_segment_id, segment->uuid))) {
             msk_json_push(rows, describe(segment, members_of(members, segment->uuid),
-                                         msk_pause_find(overview.pauses, segment->uuid) != NULL));
+                                         msk_pause_find(overview.pauses, segment->uuid) != NULL,
+                                         sources));
         }
     }
     return json_pack("{s:o}", "segments", rows);

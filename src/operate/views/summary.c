@@ -6,6 +6,7 @@
 #include "engine/host/liveness.h"
 #include "operate/views/needs.h"
 #include "operate/views/pauses.h"
+#include "operate/views/segments.h"
 #include "operate/views/work.h"
 #include "store/tables/segment_rows.h"
 
@@ -199,7 +200,8 @@ compare_names(const void *a, const void *b)
 }
 
 static json_t *
-describe_segments(const MskHostsView *view, const GPtrArray *segments, const MskNeeds *needs)
+describe_segments(const MskHostsView *view, const GPtrArray *segments, const GPtrArray *sources,
+                  const MskNeeds *needs)
 {
     g_autoptr(GHashTable) down = count_down_by_host(view->history->down);
     g_autoptr(GHashTable) lists = g_hash_table_new(g_str_hash, g_str_equal);
@@ -212,11 +214,12 @@ describe_segments(const MskHostsView *view, const GPtrArray *segments, const Msk
 
         g_hash_table_insert(lists, segment->uuid, list);
         msk_json_push(all,
-                      json_pack("{s:o, s:b, s:b, s:o, s:o}", "name", msk_json_text(segment->name),
-                                "enabled", segment->enabled, "paused",
+                      json_pack("{s:o, s:b, s:b, s:o, s:o, s:o}", "name",
+                                msk_json_text(segment->name), "enabled", segment->enabled, "paused",
                                 msk_pause_find(view->overview.pauses, segment->uuid) != NULL,
-                                "recovery_method", msk_json_text(segment->recovery_method), "hosts",
-                                list));
+                                "recovery_method", msk_json_text(segment->recovery_method),
+                                "follows", msk_source_json(msk_source_find(sources, segment->uuid)),
+                                "hosts", list));
     }
     g_ptr_array_extend(hosts, view->hosts, NULL, NULL);
     g_ptr_array_sort(hosts, compare_names);
@@ -262,9 +265,11 @@ msk_view_summary(const MskViewQuery *query, GError **error)
     g_auto(MskHostsView) view = {0};
     g_auto(MskFindingsView) findings = {0};
     g_autoptr(GPtrArray) segments = NULL;
+    g_autoptr(GPtrArray) sources = NULL;
 
     if (!msk_hosts_view_read(&stored, &view, error) ||
         !msk_findings_view_read(&stored, &findings, error) ||
+        msk_store_sources(query->store, &sources, error) != MSK_STORE_DONE ||
         msk_store_segment_list(query->store, &MSK_SEGMENT_FILTER_ANY, &by_name, &segments, error) !=
             MSK_STORE_DONE) {
         return NULL;
@@ -287,7 +292,7 @@ msk_view_summary(const MskViewQuery *query, GError **error)
                      describe_down(&view), "needs", needs.list, "needs_total", needs.n,
                      "protection", describe_protection(&view), "findings",
                      count_findings(findings.findings), "states", states, "segments",
-                     describe_segments(&view, segments, &needs), "pauses",
+                     describe_segments(&view, segments, sources, &needs), "pauses",
                      msk_pauses_json(view.overview.pauses), "work", work, "recoveries",
                      totals.n_results[MSK_ENTRY_NEEDS_OPERATOR] + totals.n_results[MSK_ENTRY_OPEN]);
 }

@@ -17,10 +17,11 @@ add_segment(MskTable *table, const json_t *row)
                            : msk_flag_at(row, "paused") ? "PAUSED"
                                                         : "enabled";
 
-    msk_table_add_row(table,
-                      (const char *[]){msk_text_at(row, "name"), recovery,
-                                       msk_text_at(row, "recovery_method"), n_hosts, n_in_service,
-                                       n_reserved, msk_text_at(row, "description")});
+    msk_table_add_row(table, (const char *[]){msk_text_at(row, "name"), recovery,
+                                              msk_text_at(row, "recovery_method"), n_hosts,
+                                              n_in_service, n_reserved,
+                                              msk_text_at(json_object_get(row, "follows"), "text"),
+                                              msk_text_at(row, "description")});
 }
 
 bool
@@ -30,7 +31,7 @@ msk_status_segments(MskCommandCall *call, GError **error)
         .view = msk_view_segments,
         .argument = "segment",
         .key = "segments",
-        .heading = {"SEGMENT", "RECOVERY", "METHOD", "HOSTS", "IN SERVICE", "RESERVED",
+        .heading = {"SEGMENT", "RECOVERY", "METHOD", "HOSTS", "IN SERVICE", "RESERVED", "FOLLOWS",
                     "DESCRIPTION"},
         .add_row = add_segment,
         .if_empty = "There is no segment. Add one with 'masakari-manage segment add'."};

@@ -11,6 +11,7 @@
 #include "store/records/pauses.h"
 #include "store/records/progress_rows.h"
 #include "store/records/reserved_hosts.h"
+#include "store/records/segment_sources.h"
 #include "store/records/storage_reports.h"
 #include "store/tables/host_rows.h"
 #include "store/tables/notification_rows.h"
@@ -135,6 +136,9 @@ add_rows(World *self)
     ASSERT_DONE(
         msk_store_pause(store, self->segment, 0, &(MskActor){.name = "user"}, &pause, error));
     msk_pause_free(pause);
+    g_autoptr(MskSegmentSource) source = msk_source_new(self->segment, MSK_SOURCE_ZONE, "nova");
+
+    ASSERT_DONE(msk_store_source_set(store, NULL, self->segment, source, error));
     ASSERT_DONE(msk_store_engine_register(store, ENGINE, "a", 3600000, error));
     ASSERT_DONE(msk_store_engine_register(store, SLEEPER, "b", 3600000, error));
     post_vm(store, "h1", "old", G_USEC_PER_SEC, NULL);
@@ -553,6 +557,44 @@ resume_all(World *self, GError **error)
 }
 
 static MskStoreResult
+list_sources(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) sources = NULL;
+
+    return msk_store_sources(self->store, &sources, error);
+}
+
+static MskStoreResult
+set_source(World *self, GError **error)
+{
+    return msk_store_source_set(self->store, &(MskActor){.name = "user"}, self->segment, NULL,
+                                error);
+}
+
+static MskStoreResult
+list_places(World *self, GError **error)
+{
+    g_autoptr(GHashTable) places = NULL;
+
+    return msk_store_host_places(self->store, &places, error);
+}
+
+static MskStoreResult
+save_places(World *self, GError **error)
+{
+    return msk_store_host_places_save(self->store, error);
+}
+
+static MskStoreResult
+join_host(World *self, GError **error)
+{
+    g_autoptr(MskSegmentSource) source = msk_source_new(self->segment, MSK_SOURCE_ZONE, "nova");
+    g_autoptr(MskHost) host = NULL;
+
+    return msk_store_host_join(self->store, NULL, source, "new", NULL, &host, error);
+}
+
+static MskStoreResult
 take_reserved(World *self, GError **error)
 {
     return msk_store_reserved_take(self->store, &self->ref, self->host->uuid, error);
@@ -813,6 +855,11 @@ static const struct {
     {"events_of", list_events},
     {"pause", pause_all},
     {"resume", resume_all},
+    {"sources", list_sources},
+    {"source_set", set_source},
+    {"host_places", list_places},
+    {"host_places_save", save_places},
+    {"host_join", join_host},
     {"reserved_take", take_reserved},
     {"check_in", check_in},
     {"check_in_again", repeat_check_in},

@@ -35,15 +35,15 @@ record(MskDb *db, const MskActor *actor, MskEventKind kind, const MskHost *host,
                                     error);
 }
 
-static MskStoreResult
-create_work(MskDb *db, void *data, GError **error)
+MskStoreResult
+msk_store_insert_host(MskDb *db, const char *uuid, const char *segment_uuid, const MskHost *wanted,
+                      MskHost **ret, GError **error)
 {
-    Change *change = data;
-    const MskHost *wanted = change->wanted;
+    const MskRowKey key = {.uuid = uuid, .parent_uuid = segment_uuid};
     int64_t one = 0;
     int segments =
         msk_db_number(db, "SELECT 1 FROM failover_segments WHERE uuid = ? AND deleted = 0",
-                      MSK_DB_ARGS(MSK_DB_T(change->key.parent_uuid)), &one, error);
+                      MSK_DB_ARGS(MSK_DB_T(segment_uuid)), &one, error);
 
     if (segments <= 0) {
         return msk_store_result_of(segments);
@@ -57,20 +57,26 @@ create_work(MskDb *db, void *data, GError **error)
         db, &msk_hosts_table, 0, wanted->name,
         "INSERT INTO hosts (created_at, deleted, uuid, name, type, control_attributes, "
         "failover_segment_id, reserved, on_maintenance) VALUES (?, 0, ?, ?, ?, ?, ?, ?, ?)",
-        MSK_DB_ARGS(MSK_DB_T(now), MSK_DB_T(change->key.uuid), MSK_DB_T(wanted->name),
-                    MSK_DB_T(wanted->type), MSK_DB_T(wanted->control_attributes),
-                    MSK_DB_T(change->key.parent_uuid), MSK_DB_I(wanted->reserved),
-                    MSK_DB_I(wanted->on_maintenance)),
+        MSK_DB_ARGS(MSK_DB_T(now), MSK_DB_T(uuid), MSK_DB_T(wanted->name), MSK_DB_T(wanted->type),
+                    MSK_DB_T(wanted->control_attributes), MSK_DB_T(segment_uuid),
+                    MSK_DB_I(wanted->reserved), MSK_DB_I(wanted->on_maintenance)),
         error);
 
-    if (result == MSK_STORE_DONE &&
-        (!msk_store_offer_target(db, error) ||
-         !msk_store_inherit_records(db, change->key.uuid, wanted->name, error))) {
+    if (result == MSK_STORE_DONE && (!msk_store_offer_target(db, error) ||
+                                     !msk_store_inherit_records(db, uuid, wanted->name, error))) {
         return MSK_STORE_FAILED;
     }
-    if (result == MSK_STORE_DONE) {
-        result = msk_rows_find(db, &msk_hosts_table, &change->key, &change->written, error);
-    }
+    return result == MSK_STORE_DONE ? msk_rows_find(db, &msk_hosts_table, &key, ret, error)
+                                    : result;
+}
+
+static MskStoreResult
+create_work(MskDb *db, void *data, GError **error)
+{
+    Change *change = data;
+    MskStoreResult result = msk_store_insert_host(db, change->key.uuid, change->key.parent_uuid,
+                                                  change->wanted, &change->written, error);
+
     return result != MSK_STORE_DONE ||
                    record(db, change->actor, MSK_EVENT_HOST_ADDED, change->written, error)
                ? result

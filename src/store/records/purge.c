@@ -83,7 +83,7 @@ static const struct {
      "failover_segments.uuid)",
      NULL,
      "deleted_at, id",
-     {{"masakari_c_pauses", "segment_uuid"}}},
+     {{"masakari_c_pauses", "segment_uuid"}, {"masakari_c_segment_sources", "segment_uuid"}}},
     /* Those that belong to no notification. The events of a host whose recovery has not ended say
      * which of its instances are back. */
     {"masakari_c_events",

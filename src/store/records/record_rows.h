@@ -99,6 +99,9 @@ bool msk_store_note_evacuated(MskDb *db, const char *notification_uuid, const Ms
  *  @actor: (nullable) */
 bool msk_store_follow_maintenance(MskDb *db, const char *host_uuid, bool on_maintenance,
                                   bool is_only_field, const MskActor *actor, GError **error);
+/** msk_store_insert_host: msk_store_host_create() in a transaction. @ret: as of msk_rows_find(). */
+MskStoreResult msk_store_insert_host(MskDb *db, const char *uuid, const char *segment_uuid,
+                                     const MskHost *wanted, MskHost **ret, GError **error);
 /** msk_store_inherit_records: for a new host, from the last removed one of that name. */
 bool msk_store_inherit_records(MskDb *db, const char *host_uuid, const char *name, GError **error);
 /** msk_store_forget_crash: in the placement of an instance that was seen running. */
