@@ -77,10 +77,13 @@ read_page(const List *list, int64_t marker, GError **error)
     json_t *rows = json_object_get(root, list->member);
 
     if (answer.status != 200 || !has_names(rows)) {
-        g_set_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
-                    "Masakari at %s answers %u without a list of %s; check the service, and its "
-                    "endpoint in Keystone's catalog",
-                    list->url, answer.status, list->member);
+        g_autofree char *said = msk_api_message_of(&answer);
+
+        g_set_error(
+            error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+            "Masakari at %s answers %u without a list of %s (%s); check the service, and its "
+            "endpoint in Keystone's catalog",
+            list->url, answer.status, list->member, said);
         return NULL;
     }
     return json_incref(rows);
