@@ -80,7 +80,7 @@ def unprotected(expected: Iterable[str], hosts: Result, doctor: Result,
     of the inventory. `mute`: those whose fence device has not answered in this run."""
     for result in (hosts, doctor):
         if _answer(result) is None:
-            cause = (result.get("stderr") or result.get("msg") or "").strip()
+            cause = (result.get("stderr") or result.get("msg") or "").strip().rstrip(".")
             return [f"No host is known to be protected: masakari-status has failed: {cause}."]
     known, findings = _answer(hosts)["hosts"], _answer(doctor)
     lapses, mute_names = list(filter(_breaks_protection, findings)), set(map(_short, mute))

@@ -84,12 +84,12 @@ def build(release: str = "trixie") -> pathlib.Path:
                 mkdir /build; cd /build
                 cp {source} {name.replace("-c-", "-c_")}.orig.tar.xz
                 tar -xf {source}; cd {name}
+                deploy/packages/prepare debian
+                dpkg-buildpackage -us -uc -S  # for lintian
                 export PATH=/usr/lib/ccache:$PATH CCACHE_DIR=/ccache CCACHE_DEPEND=1
                 export DEB_CFLAGS_APPEND=-g1  # no package gets the debug symbols
                 make packages
                 cp build/packages/{release}/* /packages
-                deploy/packages/prepare debian
-                dpkg-buildpackage -us -uc -S  # for lintian
                 find .. -maxdepth 1 -type f -exec cp {{}} /packages ';'
                 cd /packages; dpkg-scanpackages . >Packages
                 """)
