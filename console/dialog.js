@@ -12,6 +12,7 @@ import { commandLine, form, input, name } from "./widgets.js";
 
 const TYPING_MS = 700;
 const FOLLOW_MS = 1000;
+const FOR_OBSERVER = /^(segment|finding|monitor) |^host (add|remove)$/;
 
 /**
  * @typedef {object} Dialog
@@ -113,7 +114,8 @@ function send(dialog) {
 export function commandButton(action, look) {
     const command = commandOf(action);
 
-    if (command === undefined || !may(command.rule)) {
+    if (command === undefined || !may(command.rule) ||
+            (summaryFeed.data?.observe_only && !FOR_OBSERVER.test(action.command))) {
         return null;
     }
     const open = () => {

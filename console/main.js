@@ -8,6 +8,7 @@ import { summaryFeed } from "./feed.js";
 import { clock, countHosts, moment, number } from "./format.js";
 import { openHistory } from "./pages/history.js";
 import { openHost } from "./pages/host.js";
+import { openObservations } from "./pages/observations.js";
 import { openOverview } from "./pages/overview.js";
 import { openProtection } from "./pages/protection.js";
 import { openRecoveries } from "./pages/recoveries.js";
@@ -21,9 +22,12 @@ const LARGE = 200;
 
 /** @type {Map<string, (query: Record<string, string>) => View>} */
 const PAGES = new Map([["", openOverview], ["host", openHost], ["recoveries", openRecoveries],
-                       ["protection", openProtection], ["history", openHistory]]);
+                       ["protection", openProtection], ["history", openHistory],
+                       ["observations", openObservations]]);
 const MENU = [["", "Overview"], ["recoveries", "Recoveries"], ["protection", "Protection"],
               ["history", "History"]];
+const OBSERVER_MENU = MENU.map(
+    (entry) => entry[0] === "recoveries" ? ["observations", "Observations"] : entry);
 
 /** @type {{page: string, hash: string, view: View} | null} null while nobody is signed in */
 let current = null;
@@ -78,11 +82,14 @@ function drawLostContact() {
 }
 
 /** @param {Summary} summary @returns {Child} */
-function drawBanners({ engines, pauses }) {
+function drawBanners({ engines, pauses, observe_only: isObserver }) {
     return [
+        isObserver && h("div.banner.held.observer", { role: "status" }, h("p", null,
+            h("strong", null, "Nothing is protected by this engine: it only observes. "),
+            "It shows what it would have done, and fences, evacuates and restarts nothing.")),
         engines === 0 && h("div.banner.failed", { role: "alert" }, h("p", null,
             h("strong", null, "No masakari-engine is running. "),
-            "Nothing is recovered until you start one.")),
+            `Nothing is ${isObserver ? "observed" : "recovered"} until you start one.`)),
         pauses.map(({ segment, user, reason, until }) => h("div.banner.held", null,
             h("p", null, h("strong", null, "Recovery is paused for ",
                            segment === null ? "all hosts" : ["segment ", name(segment)]),
@@ -97,7 +104,8 @@ function titleOf(view) {
     const summary = summaryFeed.isCurrent() ? summaryFeed.data : null;
     const nDown = summary?.down.instances ?? 0;
 
-    return `${nDown > 0 ? `(${number(nDown)} down) ` : ""}${view.title} · masakari-c`;
+    return `${nDown > 0 ? `(${number(nDown)} down) ` : ""}${view.title} · masakari-c${
+        summaryFeed.data?.observe_only ? " (observer)" : ""}`;
 }
 
 function draw() {
@@ -110,13 +118,14 @@ function draw() {
         return h("div", null, drawSignIn());
     }
     const { page, hash, view } = current;
+    const menu = summary?.observe_only ? OBSERVER_MENU : MENU;
 
     document.title = titleOf(view);
     return h("div", { class: !hadContact && "stale" },
         h("header", { key: "header" }, h("div.bar-content", null,
             h("a.brand", { href: address("") }, h("img", { src: "icon.svg", alt: "" }),
               "masakari-c"),
-            h("nav", { "aria-label": "Pages" }, MENU.map(([key, label]) =>
+            h("nav", { "aria-label": "Pages" }, menu.map(([key, label]) =>
                 h("a", { href: address(key), "aria-current": key === page && "page" }, label))),
             h("div.buttons.session", null,
                 hadContact && h("span.live", { title: "The page updates itself" }, "Live"),

@@ -12,6 +12,7 @@ if get_option('console')
   console_inputs = files(
     'api.js', 'commands.js', 'console.css', 'dialog.js', 'dom.js', 'feed.js', 'forecast.js',
     'format.js', 'icon.svg', 'index.html', 'main.js', 'pages/history.js', 'pages/host.js',
+    'pages/observations.js',
     'pages/overview.js', 'pages/protection.js', 'pages/recoveries.js', 'remedies.js',
     'sign-in.js', 'tiles.js', 'timeline.js', 'widgets.js')
 endif

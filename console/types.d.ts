@@ -74,6 +74,7 @@ interface Pause {
 interface Summary {
     time: Time;
     backend: "nova" | "libvirt";
+    observe_only: boolean;
     engines: number;
     findings_current: boolean;
     down: { instances: number; hosts_not_counted: number; hosts_silent: number; left_down: number;
@@ -187,6 +188,25 @@ interface Failure {
 interface Failures extends Page {
     failures: Failure[];
     hosts_not_counted: number;
+}
+
+interface Observation {
+    id: number;
+    host: string;
+    action: "wait" | "evacuate" | "fence" | "disable" | "restart" | "start" | "resume";
+    text: string;
+    reason: string;
+    missing: boolean;
+    noticed_at: Time;
+    decided_at: Time | null;
+    back_at: Time | null;
+    instances: { uuid: string; name: string | null; should_run: boolean;
+                 outcome: Instance["outcome"]; target: string | null;
+                 reason: string | null }[] | null;
+}
+
+interface Observations extends Page {
+    observations: Observation[];
 }
 
 interface WorkStep {

@@ -3,6 +3,7 @@
 
 import { queryText } from "./api.js";
 import { h, redraw } from "./dom.js";
+import { summaryFeed } from "./feed.js";
 import { moment, words } from "./format.js";
 
 /** @type {Record<Level, Tone>} */
@@ -33,6 +34,9 @@ export function hostLook({ state, missing, verified, finding, unprotected, isDra
     if (finding !== null) {
         return { tone: finding === "critical" ? "failed" : "held", text: `has a ${
             finding === "critical" ? "critical finding" : finding}` };
+    }
+    if (summaryFeed.data?.observe_only) {
+        return { tone: "ignored", text: "only observed" };
     }
     if (unprotected) {
         return { tone: "held", text: "not fully protected" };

@@ -137,6 +137,14 @@ class Notifications(List):
     default_limit = 50
 
 
+class Observations(List):
+    """Show what an observer would have done, the newest first"""
+    route = member = "observations"
+    options = (HOST, SINCE)
+    columns = ("noticed_at", "decided_at", "host", "instance_name", "action", "reason")
+    default_limit = 50
+
+
 class Pauses(List):
     """List who has paused the recovery, and until when"""
     route = member = "pauses"

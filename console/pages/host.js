@@ -13,6 +13,7 @@ import {
     address, drainingHosts, fed, hostLook, name, nothing, pill, section, table, time,
 } from "../widgets.js";
 import { drawEvents } from "./history.js";
+import { LatestObservations } from "./observations.js";
 
 const DAY_MS = 86400000;
 const MAX_INSTANCES = 12; // on a timeline
@@ -107,7 +108,7 @@ function drawDown({ down }) {
 }
 
 /** @param {Forecast} forecast @param {Host} host @param {Summary} summary @returns {Child} */
-function drawForecast(forecast, host, { backend }) {
+function drawForecast(forecast, host, { backend, observe_only: isObserver }) {
     const wanted = forecast.instances.filter((instance) => !isExcluded(instance));
     const nBack = wanted.filter(({ outcome }) => outcome === "recovered").length;
 
@@ -120,8 +121,8 @@ function drawForecast(forecast, host, { backend }) {
                            instance.down !== null && pill("failed", "down")])));
     }
     return h("div.card.forecast", null,
-        h("p.verdict", null, `If this host fails, ${number(nBack)} of ${
-            count(wanted.length, "instance")} would come back.`,
+        h("p.verdict", null, `If this host fails${isObserver ? " and the engine acted" : ""}, ${
+            number(nBack)} of ${count(wanted.length, "instance")} would come back.`,
           forecast.next_marker !== null && " It has more; masakari-status what-if lists all."),
         drawInstances(forecast, { withHost: false, withCommands: backend === "libvirt" }));
 }
@@ -147,6 +148,7 @@ export function openHost({ name: host = "" }) {
     /** @type {Feed<Failures>} */
     const outages = new Feed(`outages${queryText({ host, since: "24h", limit: 3 })}`);
     const planned = new WorkFeed(`work${queryText({ host })}`, recentWork(DAY_MS, 3));
+    const observed = new LatestObservations(host);
     /** @type {Feed<{monitors: Monitor[]}>} */
     const monitors = new Feed(`monitors${queryText({ host })}`);
     /** @type {Feed<Events>} */
@@ -169,11 +171,12 @@ export function openHost({ name: host = "" }) {
     void forecast.load();
     return {
         title: host,
-        feeds: [record, outages, planned, monitors, events],
+        feeds: [record, outages, planned, observed, monitors, events],
         draw: (summary) => fed(record, ({ host: now }) => [
             drawHeading(now, summary),
             drawWait(now),
             drawFindings(now),
+            summary.observe_only ? observed.draw() :
             Boolean(outages.data?.failures.length || planned.data?.length || outages.error) &&
                 section("Recoveries and planned work",
                     h("a", { href: address("recoveries", { host, since: "30d" }) }, "Earlier"),

@@ -9,6 +9,7 @@ import { drawRemedy } from "../remedies.js";
 import { MAX_NAMED, drawHosts } from "../tiles.js";
 import { drawFailure, drawWork, recentWork } from "../timeline.js";
 import { LEVEL_TONES, address, fed, labelled, section, time } from "../widgets.js";
+import { LatestObservations } from "./observations.js";
 
 const HOUR_MS = 3600000;
 const MAX_NEEDS = 4;
@@ -54,13 +55,18 @@ function titleOf({ title, finding }) {
 }
 
 /** @param {Summary} summary @returns {Answer} */
-function whatNeedsYou({ needs, needs_total: n, findings_current: areCurrent, recoveries }) {
+function whatNeedsYou(summary) {
+    const { needs, needs_total: n, findings_current: areCurrent, recoveries } = summary;
+
     if (n > 0) {
         return { tone: LEVEL_TONES[needs[0].level], answer: count(n, "thing"),
                  text: `${titleOf(needs[0])}${n > 1 ? `, and ${number(n - 1)} more` : ""}.` };
     }
     if (!areCurrent) {
         return { ...UNKNOWN, text: "No engine keeps the findings current." };
+    }
+    if (summary.observe_only) {
+        return { tone: "ignored", answer: "Nothing", text: "The checks have found no fault." };
     }
     return { tone: "done", answer: "Nothing", text: recoveries > 0
         ? "The engine is recovering by itself." : "No recovery waits for you." };
@@ -119,21 +125,24 @@ export function openOverview(query) {
     /** @type {Feed<Failures>} */
     const recent = new Feed(`outages${queryText({ since: "1h", limit: MAX_CARDS })}`);
     const planned = new WorkFeed("work", recentWork(HOUR_MS, MAX_CARDS));
+    const observed = new LatestObservations();
     const filter = { ...query };
 
-    const drawRecent = () => Boolean(recent.data?.failures.length || planned.data?.length) &&
+    const drawRecoveries = () => Boolean(recent.data?.failures.length || planned.data?.length) &&
         section("Recoveries and planned work", h("a", { href: address("recoveries") }, "All"),
             fed(recent, ({ failures }) => failures.map(
                 (failure) => drawFailure(failure, { maxInstances: MAX_INSTANCES }))),
             fed(planned, (work) => work.map((one) => drawWork(one, MAX_INSTANCES))));
+    const drawRecent = () => summaryFeed.data?.observe_only ? observed.draw() : drawRecoveries();
 
     return {
         title: "Overview",
-        feeds: [recent, planned],
+        feeds: [recent, planned, observed],
         draw: (summary) => [
             h("h1.unseen", null, "Overview"),
             h("div.answers", { key: "answers" },
-                drawAnswer("Is anything down?", whatIsDown(summary), address("recoveries")),
+                drawAnswer("Is anything down?", whatIsDown(summary),
+                           address(summary.observe_only ? "observations" : "recoveries")),
                 drawAnswer("What needs you?", whatNeedsYou(summary), address("", { needs: "all" })),
                 drawAnswer("Are you protected?", howProtected(summary), address("protection"))),
             drawNeeds(summary, query.needs === "all"),

@@ -3,7 +3,7 @@
 
 import { queryText } from "../api.js";
 import { h } from "../dom.js";
-import { Feed } from "../feed.js";
+import { Feed, summaryFeed } from "../feed.js";
 import { LiveFeed, drawInstances, loadButton } from "../forecast.js";
 import { number } from "../format.js";
 import { drawFinding } from "../remedies.js";
@@ -13,9 +13,26 @@ import { drawAnswer, howProtected } from "./overview.js";
 const PAGE = 30;
 const MAX_INSTANCES = 200;
 
+/**
+ * An observer protects no instance, so it lists those that an engine which acts would not protect.
+ * @extends {LiveFeed<Forecast>}
+ */
+class UnprotectedFeed extends LiveFeed {
+    constructor() {
+        super("instances");
+    }
+
+    fetch() {
+        this.path = `instances${queryText({
+            unprotected: true, ignore_lapses: summaryFeed.data?.observe_only ? true : null,
+            limit: MAX_INSTANCES })}`;
+        return super.fetch();
+    }
+}
+
 /** @param {Forecast} answer @returns {Child} */
 function drawUnprotected(answer) {
-    return answer.instances.length === 0 ? nothing("No instance is unprotected.")
+    return answer.instances.length === 0 ? nothing("There is no such instance.")
         : h("div.card", null, drawInstances(answer, { withHost: true, withCommands: false }),
             answer.next_marker !== null && h("p.soft", null, `These are the first ${
                 MAX_INSTANCES}. masakari-status instances --unprotected lists all.`));
@@ -25,9 +42,7 @@ function drawUnprotected(answer) {
 export function openProtection(query) {
     /** @type {Feed<{findings: Finding[]} & Page>} */
     const findings = new Feed(`findings${queryText({ marker: query.marker, limit: PAGE })}`);
-    /** @type {LiveFeed<Forecast>} */
-    const unprotected = new LiveFeed(
-        `instances${queryText({ unprotected: true, limit: MAX_INSTANCES })}`);
+    const unprotected = new UnprotectedFeed();
 
     return {
         title: "Protection",
@@ -35,7 +50,9 @@ export function openProtection(query) {
         draw: (summary) => [
             h("h1", null, "Protection"),
             drawAnswer("Are you protected?", howProtected(summary), address("protection")),
-            section("Instances that are not protected", loadButton(unprotected, "List them"),
+            section(summary.observe_only ? "Instances that an acting engine would not protect"
+                                         : "Instances that are not protected",
+                loadButton(unprotected, "List them"),
                 unprotected.isLoading || unprotected.data !== null || unprotected.error !== null
                     ? fed(unprotected, drawUnprotected)
                     : h("p.soft", null, "The list is made on request, for the whole cloud.")),

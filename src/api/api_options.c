@@ -4,6 +4,7 @@
 #include "api/authenticate.h"
 #include "api/middleware_options.h"
 #include "base/error.h"
+#include "base/read_only.h"
 
 #include <string.h>
 
@@ -29,6 +30,13 @@ const MskOption msk_api_options[] = {
      NUMBER(1, 65535),
      .initial = "15868",
      .help = "The port that the API listens on."},
+    {.group = "DEFAULT",
+     .name = "observer_listen_port",
+     NUMBER(1, 65535),
+     .initial = "15869",
+     .own = true,
+     .help = "The port that the API listens on with observe_only. On the port of a Masakari that "
+             "acts, an observer would take the notifications of its monitors."},
     {.group = "DEFAULT",
      .name = "masakari_api_workers",
      NUMBER(1, MAX_WORKERS),
@@ -233,7 +241,9 @@ msk_api_read_options(const MskConfig *config, MskHttpServerOptions *ret_server,
 {
     *ret_server = (MskHttpServerOptions){
         .address = msk_config_string(config, "DEFAULT", "masakari_api_listen"),
-        .port = (uint16_t) msk_config_int(config, "DEFAULT", "masakari_api_listen_port"),
+        .port = (uint16_t) msk_config_int(config, "DEFAULT",
+                                          msk_is_read_only() ? "observer_listen_port"
+                                                             : "masakari_api_listen_port"),
         .workers = count_workers(config),
         .writers = count_workers(config) * WRITERS_FACTOR,
         .queue_size = wsgi_number(config, "max_queued_requests"),

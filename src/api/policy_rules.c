@@ -109,6 +109,8 @@ const MskPolicyDefault msk_policy_rules[] = {
     OWN("events:get", READER, "List what engines and operators have done.", "GET", "/events"),
     OWN("notifications:get", READER, "List what the monitors have posted.", "GET",
         "/notifications"),
+    OWN("observations:get", READER, "Show what an observer would have done.", "GET",
+        "/observations"),
     OWN("pauses:get", READER, "List the pauses of the recovery.", "GET", "/pauses"),
     OWN("reboots:get", READER, "Show how far a rolling reboot has got.", "GET", "/reboots"),
     OWN("work:get", READER, "Show drains and other planned work.", "GET", "/work"),

@@ -6,6 +6,7 @@
 #include "checks/checks.h"
 
 #include "base/host_name.h"
+#include "base/read_only.h"
 #include "compute/nova_client.h"
 #include "engine/nova/compute_service.h"
 #include "join/roster.h"
@@ -119,7 +120,8 @@ tell_service(const MskCheck *self, const MskHost *host, const MskComputeService 
         msk_found(self->findings, MSK_AS(MSK_FOUND_COMPUTE_DOWN, .host = host),
                   "start nova-compute there, and check its connection to RabbitMQ",
                   "nova-compute is down on " MSK_HOST ", although the monitors there check in");
-    } else if (!service->up && !is_outage) {
+    } else if (!service->up && !is_outage && !msk_is_read_only()) {
+        /* An observer watches every host, and has an observation in place of this. */
         msk_found(self->findings,
                   MSK_AS(MSK_FOUND_HOST_SILENT, .host = host,
                          .wait = may_reboot(facts, host) ? REBOOT_WAIT : 0),

@@ -3,6 +3,7 @@
 /* The planner's forecast: which instances would stay down, and why. */
 
 #include "base/error.h"
+#include "base/read_only.h"
 #include "engine/nova/nova_survey.h"
 #include "engine/plan/forecast.h"
 #include "engine/plan/lapses.h"
@@ -201,7 +202,8 @@ tell_lapses(const GArray *verdicts, GPtrArray *findings)
     for (MskReason reason = 0; reason < MSK_N_REASONS; reason++) {
         const MskReasonType *type = msk_reason_type(reason);
 
-        if (names[reason].n > 0) {
+        /* The finding observe_only says it all. */
+        if (names[reason].n > 0 && !msk_is_read_only()) {
             msk_found(findings, MSK_AS(MSK_FOUND_PROTECTION_LAPSED, .object = type->name),
                       "follow the remedies of the other findings",
                       "%u of %u instances are not protected (%s): %s", names[reason].n,

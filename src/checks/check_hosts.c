@@ -156,7 +156,7 @@ static void
 judge_record(const MskHostRecord *record, const MskCheckRun *run, GPtrArray *findings)
 {
     const MskHost *host = record->host;
-    g_auto(MskHostAdvice) advice = msk_host_advise(record, run->facts.overview->pauses);
+    g_auto(MskHostAdvice) advice = msk_host_advise(record, run->facts.overview);
     g_autofree char *remedy = msk_host_advice_remedy(&advice);
 
     if (advice.instances_wait && !is_about_to_be_fenced(record, run)) {

@@ -4,6 +4,7 @@
  * survive a host, and how the engine reaches the hosts. */
 
 #include "base/host_name.h"
+#include "base/read_only.h"
 #include "libvirt/configured_hosts.h"
 #include "checks/check_kvm.h"
 #include "store/db/database_url.h"
@@ -195,7 +196,7 @@ judge_reading(const MskCheck *self, const MskKvmHost *host)
 
     if (host->last.outage != 0) {
         if (host->is_off || host->is_suspected || !host->is_protected ||
-            msk_host_is_rebooting(watched)) {
+            msk_host_is_rebooting(watched) || msk_is_read_only()) {
             return;
         }
         if (watched == NULL || !watched->is_heard) {

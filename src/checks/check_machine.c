@@ -39,7 +39,11 @@ msk_check_configuration(MskCheck *self)
                   "remove that option when you are done, and reload masakari-engine",
                   "recovery of hosts is turned off by [host_failure] %s", host.disarmed);
     }
-    if (host.dry_run) {
+    if (host.observes) {
+        msk_found(self->findings, MSK_AS(MSK_FOUND_OBSERVE_ONLY),
+                  "none during a trial; docs/install/trial.md says how to end it",
+                  "[DEFAULT] observe_only is set, so this engine protects nothing");
+    } else if (host.dry_run) {
         msk_found(self->findings, MSK_AS(MSK_FOUND_DRY_RUN),
                   "set it to false, and reload masakari-engine",
                   "[host_failure] dry_run is set, so no host is recovered");

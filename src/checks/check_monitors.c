@@ -456,6 +456,12 @@ tell_unwatched(const MskCheck *self, const GPtrArray *hosts, bool are_all)
     const MskWatch *watch = self->run->facts.watch;
     bool has_none = watch->n_monitors == 0 && !watch->may_have_older_monitors;
 
+    if (has_none && self->run->facts.overview->of_observer) {
+        msk_found_skipped(self->findings, SUBJECT,
+                          "not verified: no monitor reports to this observer, so it finds dead "
+                          "hosts by their silence, and sees no crash that only a monitor would");
+        return;
+    }
     /* It is only a warning, as an older monitor gives no sign until something fails. */
     if (has_none) {
         msk_found(self->findings,

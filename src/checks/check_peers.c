@@ -5,6 +5,7 @@
 #include "api/authenticate.h"
 #include "base/error.h"
 #include "base/host_name.h"
+#include "base/read_only.h"
 #include "bus/bus_link.h"
 #include "compute/kvm_client.h"
 #include "compute/nova_client.h"
@@ -191,7 +192,9 @@ msk_check_broker(MskCheck *self)
     tell_unverified(self, settings, "[DEFAULT] transport_url");
     check_events_broker(self);
     if (settings->local) {
-        msk_found_ok(self->findings, "broker", "none is needed with this transport_url");
+        msk_found_ok(self->findings, "broker", "%s",
+                     msk_is_read_only() ? "an observer connects to none"
+                                        : "none is needed with this transport_url");
         return;
     }
     for (unsigned i = 0; i < n; i++) {

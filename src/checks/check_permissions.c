@@ -16,6 +16,7 @@
  */
 
 #include "base/error.h"
+#include "base/read_only.h"
 #include "openstack/nova_json.h"
 #include "openstack/nova_link.h"
 #include "checks/checks.h"
@@ -361,6 +362,9 @@ is_needed(const Context *context, const Probe *probe)
 {
     const MskEngineSettings *engine = context->run->engine;
 
+    if (probe->method != NULL && msk_is_read_only()) {
+        return false;
+    }
     if (probe->need == NEEDS_OLD_NOVA) {
         return context->minor < MSK_NOVA_DOWN_CELLS;
     }
@@ -604,6 +608,11 @@ msk_check_permissions(MskCheck *self)
     }
     msk_check_ask_each(others, run_trial, &context);
     report_trials(trials, self->findings);
+    if (msk_is_read_only()) {
+        msk_found_skipped(self->findings, SUBJECT,
+                          "not tried by an observer: whether Nova allows an evacuation, and a "
+                          "change of a service or an aggregate");
+    }
     msk_check_account(nova, token, self->findings);
     g_free(context.instance);
 }

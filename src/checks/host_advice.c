@@ -155,10 +155,19 @@ advise(const MskHostRecord *status)
 }
 
 MskHostAdvice
-msk_host_advise(const MskHostRecord *status, const GPtrArray *pauses)
+msk_host_advise(const MskHostRecord *status, const MskHostOverview *overview)
 {
+    /* Every advice leads to a command that acts. */
+    if (overview->of_observer) {
+        bool has_failed = !msk_host_is_alive(status) || status->state == MSK_HOST_DEGRADED;
+
+        return (MskHostAdvice){
+            .waits_for = has_failed ? g_strdup("its return: the engine only observes; see "
+                                               "'masakari-status observations'")
+                                    : NULL};
+    }
     MskHostAdvice advice = advise(status);
-    const MskPause *pause = msk_pause_find(pauses, status->host->failover_segment_id);
+    const MskPause *pause = msk_pause_find(overview->pauses, status->host->failover_segment_id);
 
     /* The plain command would also end the pauses of other segments. */
     if (pause != NULL && advice.command != NULL &&

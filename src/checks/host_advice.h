@@ -5,6 +5,7 @@
 
 #include "engine/plan/planner.h"
 #include "store/records/host_record.h"
+#include "store/records/host_states.h"
 #include "store/records/pauses.h"
 
 typedef struct {
@@ -14,8 +15,7 @@ typedef struct {
     bool instances_wait; /* instances are down meanwhile */
 } MskHostAdvice;
 
-/** msk_host_advise: @pauses: (element-type MskPause) */
-MskHostAdvice msk_host_advise(const MskHostRecord *status, const GPtrArray *pauses);
+MskHostAdvice msk_host_advise(const MskHostRecord *status, const MskHostOverview *overview);
 void msk_host_advice_clear(MskHostAdvice *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHostAdvice, msk_host_advice_clear)
 

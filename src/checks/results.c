@@ -91,6 +91,7 @@ static const MskFindingType types[MSK_N_FINDING_KINDS] = {
     [MSK_FOUND_RECOVERY_PAUSED] = {"recovery_paused", WARNING, "recoveries", MSK_LAPSE_HELD, 0},
     [MSK_FOUND_DISARMED] = {"disarmed", WARNING, "configuration", MSK_LAPSE_HELD, 0},
     [MSK_FOUND_DRY_RUN] = {"dry_run", WARNING, "configuration", MSK_LAPSE_HELD, 0},
+    [MSK_FOUND_OBSERVE_ONLY] = {"observe_only", WARNING, "configuration", MSK_LAPSE_NO_RECOVERY, 0},
     [MSK_FOUND_HOLD_FORGOTTEN] = {"hold_forgotten", WARNING, "recoveries", MSK_LAPSE_NONE, 0},
     [MSK_FOUND_WORK_STALE] = {"work_stale", WARNING, "recoveries", MSK_LAPSE_NONE, 0},
     [MSK_FOUND_CRASH_LOOP] = {"crash_loop", WARNING, "recoveries", MSK_LAPSE_NONE, 0},

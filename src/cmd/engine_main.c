@@ -8,6 +8,7 @@
 
 #include "bus/event_notifier.h"
 #include "checks/background.h"
+#include "config/observer_option.h"
 #include "engine/core/engine_metrics.h"
 #include "engine/loop/engine_service.h"
 #include "fence/agent_options.h"
@@ -106,6 +107,11 @@ start(MskProgram *program, GError **error)
     }
     if (self->service == NULL) {
         return false;
+    }
+    if (msk_config_observes(config)) {
+        log_warning(
+            "This engine only observes ([DEFAULT] observe_only): it changes nothing, and "
+            "protects nothing. 'masakari-status observations' shows what it would have done");
     }
     self->checks = msk_background_checks_start(config, msk_engine_store(self->engine));
     self->commands = msk_command_runner_new(config, msk_engine_store(self->engine), self->events);

@@ -5,7 +5,7 @@ config = static_library('config', 'accepted_masakari.c', 'accepted_masakarimonit
   'clouds_file.c', 'config.c', 'openrc.c',
   'config_doc.c', 'config_file.c', 'config_flow.c', 'config_host.c', 'config_notices.c',
   'config_source.c', 'config_template.c', 'config_value.c', 'log_format.c', 'log_mask.c',
-  'log_output.c', 'policy.c', 'policy_check.c', 'policy_file.c', 'yaml_file.c',
+  'log_output.c', 'observer_option.c', 'policy.c', 'policy_check.c', 'policy_file.c', 'yaml_file.c',
   include_directories: inc, dependencies: [base_dep, jansson, yaml])
 config_dep = declare_dependency(link_with: config, dependencies: [base_dep, jansson, yaml])
 

@@ -10,7 +10,7 @@ libvirt_client = static_library('libvirt-client',
 libvirt_dep = declare_dependency(link_with: libvirt_client, dependencies: libvirt_dependencies)
 
 foreach name : ['disk_probe', 'domain_xml', 'guest_agent', 'kvm_setup',
-    'libvirt_domain', 'libvirt_snapshots', 'libvirt_watch']
+    'libvirt_domain', 'libvirt_open', 'libvirt_snapshots', 'libvirt_watch']
   test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: libvirt_dep,
       link_args: name == 'libvirt_domain' ? ['-Wl,--wrap=virDomainGetInfo'] : []),
     protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'libvirt'])

@@ -324,6 +324,18 @@ static const MskCommand commands[] = {
      .example = "cmp3 --monitor processmonitor",
      .run = msk_manage_operate},
 
+    {.name = "observer import",
+     .options = {REASON, JSON},
+     .summary = "Copy the segments and hosts of the running Masakari",
+     .help = "Only for an observer. It reads the API that Keystone's catalog names, and changes "
+             "nothing there. Run it again after hosts or their maintenance have changed.",
+     .run = msk_manage_operate},
+    {.name = "observer promote",
+     .options = {{"--yes", "Do not ask for confirmation"}, REASON, JSON},
+     .summary = "Turn an observer's database into one for engines that act",
+     .help = "Stop the observer's engine and API first. This cannot be undone.",
+     .run = msk_manage_operate},
+
     {.name = "token create",
      .arguments = {"NAME"},
      .options = {{"--role reader|operator|monitor", "What the token may do"},

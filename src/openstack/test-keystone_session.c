@@ -2,6 +2,7 @@
 #include "openstack/keystone_session.h"
 
 #include "base/error.h"
+#include "base/read_only.h"
 #include "openstack/test_keystone.h"
 
 #include <string.h>
@@ -308,6 +309,34 @@ test_catalog_info(void)
     }
 }
 
+static void
+test_read_only(Fixture *self, const void *unused)
+{
+    static const char *const methods[] = {"POST", "PUT", "PATCH", "DELETE"};
+    const MskKeystoneFilter filter = {.type = "compute", .name = "nova", .region = "R"};
+
+    (void) unused;
+    if (!g_test_subprocess()) { /* the switch cannot be turned back */
+        g_test_trap_subprocess(NULL, 0, G_TEST_SUBPROCESS_DEFAULT);
+        g_test_trap_assert_passed();
+        return;
+    }
+    msk_read_only_begin();
+    assert_call(self, "200 GET /v2.1/servers?a=b with 1");
+    for (size_t i = 0; i < G_N_ELEMENTS(methods); i++) {
+        const MskKeystoneCall change = {.method = methods[i],
+                                        .service = &filter,
+                                        .path = "/servers/a",
+                                        .deadline_mono_us = g_get_monotonic_time() + PATIENCE_US};
+        g_auto(MskHttpAnswer) answer = {0};
+        g_autoptr(GError) error = NULL;
+
+        g_assert_false(msk_keystone_session_call(self->session, &change, &answer, &error));
+        g_assert_error(error, MSK_ERROR, MSK_ERROR_DENIED);
+    }
+    g_assert_cmpuint(self->n_calls, ==, 1);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -322,6 +351,7 @@ main(int argc, char **argv)
         {"/keystone_session/where_keystone_has_moved", test_where_keystone_has_moved},
         {"/keystone_session/one_caller_asks", test_one_caller_asks},
         {"/keystone_session/no_such_endpoint", test_no_such_endpoint},
+        {"/keystone_session/read_only", test_read_only},
     };
 
     g_test_init(&argc, &argv, NULL);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "program/metrics_endpoint.h"
 
+#include "base/read_only.h"
 #include "program/listen_check.h"
 
 #include <string.h>
@@ -110,6 +111,13 @@ start_metrics(const MskMetricTable *tables, size_t n_tables)
     set(STARTED, (double) g_get_real_time() / G_USEC_PER_SEC);
 }
 
+/* An observer would take the port of a service that acts, and raise its alerts. */
+static uint16_t
+port_of(const MskConfig *config, const char *port_option)
+{
+    return msk_is_read_only() ? 0 : (uint16_t) msk_config_int(config, "metrics", port_option);
+}
+
 bool
 msk_metrics_endpoint_open(const MskConfig *config, const char *port_option,
                           const MskMetricTable *tables, size_t n_tables, MskHttpServer **ret,
@@ -117,7 +125,7 @@ msk_metrics_endpoint_open(const MskConfig *config, const char *port_option,
 {
     const MskHttpServerOptions server_options = {
         .address = msk_config_string(config, "metrics", "listen_address"),
-        .port = (uint16_t) msk_config_int(config, "metrics", port_option),
+        .port = port_of(config, port_option),
         .workers = 1,
         .queue_size = 1,
         .max_connections = 16,
@@ -149,7 +157,7 @@ msk_metrics_endpoint_open(const MskConfig *config, const char *port_option,
 bool
 msk_metrics_endpoint_check(const MskConfig *config, const char *port_option, GError **error)
 {
-    uint16_t port = (uint16_t) msk_config_int(config, "metrics", port_option);
+    uint16_t port = port_of(config, port_option);
 
     if (port != 0 &&
         !msk_listen_check(msk_config_string(config, "metrics", "listen_address"), port, error)) {

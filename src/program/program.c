@@ -5,6 +5,7 @@
 #include "config/config_doc.h"
 #include "config/log_mask.h"
 #include "config/log_output.h"
+#include "config/observer_option.h"
 #include "program/command_help.h"
 #include "program/command_line.h"
 #include "program/exit.h"
@@ -89,6 +90,17 @@ load_config(const MskProgram *self, GError **error)
         return NULL;
     }
     return g_steal_pointer(&config);
+}
+
+/* A reload cannot make a program an observer, or end that. */
+static bool
+load_first_config(MskProgram *self, GError **error)
+{
+    self->config = load_config(self, error);
+    if (self->config != NULL) {
+        msk_observer_apply(self->schema, self->config);
+    }
+    return self->config != NULL;
 }
 
 static void
@@ -375,8 +387,7 @@ run_check(MskProgram *self)
 {
     g_autoptr(GError) error = NULL;
 
-    self->config = load_config(self, &error);
-    if (self->config != NULL) {
+    if (load_first_config(self, &error)) {
         msk_log_set_level(MSK_LOG_WARNING);
         log_notices(self, self->config);
         if (msk_log_output_check(self->config, self->spec->name, msk_journal_send, &error) &&
@@ -429,8 +440,7 @@ run(MskProgram *self)
 static bool
 prepare(MskProgram *self, GError **error)
 {
-    self->config = load_config(self, error);
-    if (self->config == NULL) {
+    if (!load_first_config(self, error)) {
         return false;
     }
     if (is_standalone(self)) {

@@ -3,6 +3,7 @@
 
 #include "bus/bus_settings.h"
 #include "bus/event_notifier.h"
+#include "config/observer_option.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,24 +26,30 @@ void
 msk_service_add_state_options(MskConfigSchema *schema)
 {
     msk_config_schema_add(schema, state_options, G_N_ELEMENTS(state_options));
+    msk_observer_add_option(schema);
     msk_bus_add_options(schema);
     msk_event_notifier_add_options(schema);
 }
 
 char *
-msk_service_wakeup_dir(const MskConfig *config)
+msk_service_state_dir(const MskConfig *config, const char *name)
 {
     const char *state_path = msk_config_string(config, "DEFAULT", "state_path");
+    g_autofree char *own = g_strconcat(msk_config_observes(config) ? "observer-" : "", name, NULL);
 
-    return g_build_filename(state_path == NULL ? "" : state_path, "bus", NULL);
+    return g_build_filename(state_path == NULL ? "" : state_path, own, NULL);
+}
+
+char *
+msk_service_wakeup_dir(const MskConfig *config)
+{
+    return msk_service_state_dir(config, "bus");
 }
 
 char *
 msk_service_locks_dir(const MskConfig *config)
 {
-    const char *state_path = msk_config_string(config, "DEFAULT", "state_path");
-
-    return g_build_filename(state_path == NULL ? "" : state_path, "engines", NULL);
+    return msk_service_state_dir(config, "engines");
 }
 
 void

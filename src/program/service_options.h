@@ -12,6 +12,10 @@
 /** msk_service_add_state_options: [DEFAULT] state_path, and the message bus. */
 void msk_service_add_state_options(MskConfigSchema *schema);
 
+/** msk_service_state_dir: Returns: (transfer full) the directory @name below [DEFAULT] state_path.
+ *  An observer has its own, as services that act may have the same state_path. */
+char *msk_service_state_dir(const MskConfig *config, const char *name);
+
 /** msk_service_wakeup_dir: Returns: (transfer full) the directory of the wake-up sockets,
  *  "$state_path/bus", for msk_wakeup_listen() and msk_wakeup_send(). */
 char *msk_service_wakeup_dir(const MskConfig *config);

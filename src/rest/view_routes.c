@@ -70,5 +70,7 @@ const MskRestRoute msk_rest_view_routes[] = {
           "live", "limit", "marker"}),
     VIEW("notifications", "notifications", msk_view_notifications,
          {"since", "host", "segment", "instance", "type", "status", "live", "limit", "marker"}),
+    VIEW("observations", "observations", msk_view_observations,
+         {"since", "host", "limit", "marker"}),
     {0},
 };

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "system/child_process.h"
 
+#include "base/read_only.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -258,6 +260,24 @@ test_one_that_cannot_be_started(void)
     g_assert_cmpint(status, ==, ENOENT);
 }
 
+static void
+test_read_only(void)
+{
+    MskChildRun run = {.path = "/bin/true", .input = "", .timeout_ms = 60000, .cancel_fd = -1};
+    int status = 0;
+
+    if (!g_test_subprocess()) { /* the switch cannot be turned back */
+        g_test_trap_subprocess(NULL, 0, G_TEST_SUBPROCESS_DEFAULT);
+        g_test_trap_assert_passed();
+        return;
+    }
+    msk_read_only_begin();
+    g_assert_cmpint(msk_child_process_run(&run, &status), ==, MSK_CHILD_NOT_STARTED);
+    g_assert_cmpint(status, ==, EPERM);
+    run.only_queries = true;
+    g_assert_cmpint(msk_child_process_run(&run, &status), ==, MSK_CHILD_EXITED);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -268,5 +288,6 @@ main(int argc, char **argv)
     g_test_add_func("/child_process/group", test_the_whole_group_is_killed);
     g_test_add_func("/child_process/dies", test_a_program_dies_with_whoever_runs_it);
     g_test_add_func("/child_process/not_started", test_one_that_cannot_be_started);
+    g_test_add_func("/child_process/read_only", test_read_only);
     return g_test_run();
 }

@@ -154,7 +154,7 @@ def test_lists_follow_pages_and_have_their_columns(site, ha, commands):
     assert "web [2J" in ha("instance list", table=True)
     assert "rack 1" in ha("summary", table=True)
     for line in ("host list", "segment list", "instance list", "what-if cmp1 cmp2",
-                 "pause list", "event list"):
+                 "pause list", "event list", "observation list"):
         kind, = (one for name, one in commands.items() if line.startswith(name))
         query = "?host=cmp1" if kind.route == "what-if" else ""
         with urllib.request.urlopen(urllib.request.Request(

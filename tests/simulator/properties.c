@@ -142,6 +142,15 @@ static const struct {
     [SIM_HOLD_STORM] = {MOVES, "it failed in a storm, and was not released"},
 };
 
+/* The simulated clients refuse nothing, so this shows that the engine does not even try. */
+void
+check_not_observing(const char *request)
+{
+    if (sim_machine()->is_engine && sim_is_set("DEFAULT.observe_only=true")) {
+        sim_fail_in(SIM_GRADE_FIRST, "request '%s', although the engine only observes", request);
+    }
+}
+
 void
 check_act(SimAct act, const SimHost *host)
 {
@@ -368,6 +377,9 @@ is_protected(const SimServer *server)
 {
     bool has_booted = server->lost_with != NULL && !server->lost_with->off;
 
+    if (sim_is_set("DEFAULT.observe_only=true")) {
+        return false;
+    }
     /* With Nova, only a monitor can tell a crash or a boot from a guest that has powered off. */
     if (!cloud.is_libvirt && !server->host->off &&
         cloud.monitors < (has_booted ? SIM_MONITORS_0_4_0 : SIM_MONITORS_PYTHON)) {

@@ -42,6 +42,7 @@ void check_copies(const SimServer *server);
 void check_event(const MskEvent *event);
 void check_late_move(SimServer *server);
 /** check_act: an engine sends a request that does @act to @host, or to a server of it. */
+void check_not_observing(const char *request);
 void check_act(SimAct act, const SimHost *host);
 /** check_restart: the same, for a request that stops, starts or resumes @server on @host. */
 void check_restart(const SimServer *server, const SimHost *host);

@@ -1238,6 +1238,7 @@ request(MskComputeCall *call, Request *request, GError **error)
             check_restart(request->server, request->server->host);
         }
     }
+    check_not_observing(what);
     SimFault fault = sim_begin_call(what);
     g_autoptr(GError) reason = NULL;
     bool done = false;

@@ -589,6 +589,7 @@ request(MskComputeCall *call, Request request, GError **error)
         sim_follow_drain(request.server, request.what == START);
     }
     check_wishes(&request);
+    check_not_observing(what);
     SimFault fault = sim_begin_call(what);
     g_autoptr(GError) reason = NULL;
     bool done = false;

@@ -89,6 +89,7 @@ __wrap_msk_child_process_run(const MskChildRun *run, int *ret_status)
         sim_fail("program %s is run a second time", name);
     }
     check_hook(run);
+    check_not_observing(name);
     SimFault fault = sim_begin_call(name);
 
     sim_sleep(programs[i].takes_us);
@@ -188,6 +189,9 @@ __wrap_msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_said)
     }
     SimHost *host = &cloud.hosts[index];
 
+    if (run->verb != MSK_FENCE_VERB_STATUS && run->verb != MSK_FENCE_VERB_METADATA) {
+        check_not_observing("fence");
+    }
     if (run->verb == MSK_FENCE_VERB_OFF) {
         check_act(SIM_ACT_FENCE, host);
     }

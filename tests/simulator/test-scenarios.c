@@ -22,6 +22,7 @@
 #include "simulated_storage.h"
 #include "store/records/host_states.h"
 #include "store/records/instance_records.h"
+#include "store/records/observations.h"
 
 #ifndef SCENARIOS
 #error "SCENARIOS is the folder of the scenario files"
@@ -638,6 +639,36 @@ check_step(char **words)
     }
 }
 
+/* @wanted: all observations, the oldest first: "none", or such as "wait+2,fence/back". The number
+ * is that of the instances which its plan recovers. */
+static void
+check_observations(const char *wanted)
+{
+    g_autoptr(GPtrArray) rows = NULL;
+    g_autoptr(GString) found = g_string_new(NULL);
+
+    g_assert_cmpint(msk_store_observations(sim_store(), &(MskObservationFilter){0}, &rows, NULL),
+                    ==, MSK_STORE_DONE);
+    for (unsigned i = rows->len; i > 0; i--) {
+        const MskObservedFailure *row = g_ptr_array_index(rows, i - 1);
+        unsigned n_moved = 0;
+
+        g_string_append_printf(found, "%s%s", found->len > 0 ? "," : "",
+                               msk_would_action_name(row->action));
+        for (size_t k = 0; k < json_array_size(row->plan); k++) {
+            n_moved +=
+                json_is_string(json_object_get(json_array_get(row->plan, k), "target")) ? 1 : 0;
+        }
+        if (n_moved > 0) {
+            g_string_append_printf(found, "+%u", n_moved);
+        }
+        g_string_append(found, row->ended_at.wall_us != 0 ? "/back" : "");
+    }
+    if (strcmp(found->len > 0 ? found->str : "none", wanted) != 0) {
+        sim_fail("the observations are '%s', not '%s'", found->str, wanted);
+    }
+}
+
 /* A scenario does not end before these have been made. */
 static bool
 is_check(char **words)
@@ -707,6 +738,8 @@ happen(void *data)
         if (strcmp(state, words[4]) != 0) {
             sim_fail("the work of %s is %s, not %s", words[3], state, words[4]);
         }
+    } else if (strcmp(words[2], "expect-observed") == 0) {
+        check_observations(words[3]);
     } else if (strcmp(words[2], "expect-step") == 0) {
         check_step(words + 3);
     } else if (strcmp(words[3], "work-restored-after") == 0) {

@@ -148,7 +148,7 @@ next_hook(const MskRecovery *recovery, unsigned before)
 bool
 msk_hooks_due(const MskRecovery *recovery, unsigned before)
 {
-    return next_hook(recovery, before) != NULL;
+    return !recovery->context->settings->observes && next_hook(recovery, before) != NULL;
 }
 
 static json_t *

@@ -6,6 +6,7 @@
 #include "compute/kvm_client.h"
 #include "compute/nova_client.h"
 #include "engine/core/host_backend.h"
+#include "engine/core/observer.h"
 #include "engine/host/host_table.h"
 #include "engine/host/next_step.h"
 #include "store/records/pauses.h"
@@ -74,6 +75,9 @@ rule(Permit *self, const MskRecordChange *change)
     };
 
     self->is_by_place = false;
+    if (settings.observes) {
+        return forbid(MSK_ONLY_OBSERVES);
+    }
     if (act->purpose == MSK_FOR_CLEANUP) {
         return msk_rule(&facts);
     }

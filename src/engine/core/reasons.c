@@ -53,6 +53,8 @@ static const MskReasonType types[MSK_N_REASONS] = {
          "its host is only cut off from Ceph, and that is not known to cover all its writable "
          "disks. It waits for proof that the host is off, such as masakari-manage host confirm-off",
          "power the host off, and run: masakari-manage host confirm-off HOST"},
+    [MSK_REASON_OBSERVING] = {"observe_only", MSK_CAUSE_LAPSE, "the engine only observes",
+                              "end the trial; see docs/install/trial.md"},
     [MSK_REASON_NO_ENGINE] = {"no_engine", MSK_CAUSE_LAPSE, "no masakari-engine is running",
                               "start masakari-engine"},
     [MSK_REASON_NO_RECOVERY] = {"no_recovery", MSK_CAUSE_LAPSE,

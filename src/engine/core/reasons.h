@@ -28,6 +28,7 @@ typedef enum {
     MSK_REASON_NOT_CUT_OFF,
 
     /* A link of its protection does not work at present; see plan/lapses.h. The gravest first. */
+    MSK_REASON_OBSERVING,
     MSK_REASON_NO_ENGINE,
     MSK_REASON_NO_RECOVERY,
     MSK_REASON_FAILURE_UNSEEN,

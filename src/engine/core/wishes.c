@@ -83,7 +83,11 @@ msk_rule(const MskRulingFacts *facts)
                            "disarmed_until or disarmed_segments",
                            "armed"};
     }
-    if (stopped[purpose].by_dry_run && facts->settings->dry_run) {
+    /* An observer gives an instance its turn after a boot, to find out whether it would start it.
+     */
+    bool is_observed = purpose == MSK_FOR_BOOT && facts->settings->observes;
+
+    if (stopped[purpose].by_dry_run && facts->settings->dry_run && !is_observed) {
         return (MskRuling){MSK_DEFERRED, "[host_failure] dry_run is set", "armed"};
     }
     return ruling;

@@ -131,6 +131,7 @@ set_holder(Keeper *self, const MskGate *gate)
 typedef struct {
     const MskGate *gate;
     const MskGateAnswer *answer;
+    bool is_observed; /* the host stays suspect */
 } Hold;
 
 static bool
@@ -142,7 +143,7 @@ store_hold(MskRecordChange *change, void *data)
     if (!msk_host_state_is_failed(record->state) || record->wish.maintenance) {
         return false;
     }
-    if (hold->gate == msk_gate_find("fencing")) {
+    if (hold->gate == msk_gate_find("fencing") && !hold->is_observed) {
         (void) msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, "nothing proves yet that it is off");
     }
     if (hold->gate == msk_gate_find("storm")) {
@@ -170,7 +171,8 @@ note_hold(Keeper *self, const MskGate *gate, const MskGateAnswer *answer)
         return true;
     }
     self->noted_at = now();
-    return msk_recovery_change(self->recovery, store_hold, &(Hold){gate, answer}, NULL);
+    return msk_recovery_change(self->recovery, store_hold,
+                               &(Hold){gate, answer, self->evacuation->settings.observes}, NULL);
 }
 
 static bool

@@ -7,6 +7,7 @@
 #include "engine/core/records.h"
 #include "engine/failure/gatekeeper.h"
 #include "engine/failure/host_fencing.h"
+#include "engine/failure/observer_watch.h"
 #include "engine/host/next_step.h"
 #include "engine/move/move_round.h"
 #include "engine/move/recovery_method.h"
@@ -549,6 +550,10 @@ recover(MskEvacuation *self, Start start, const MskRecordChanged *begun)
     MskRecovery *recovery = self->recovery;
     MskOutcome outcome = start == START_HELD ? MSK_STOPPED : pass_gates(self, start, begun);
 
+    if (outcome == MSK_DONE && self->settings.observes) {
+        msk_observe_host_recovery(recovery, self->missing_since);
+        return;
+    }
     if (outcome == MSK_DONE && self->settings.dry_run) {
         recovery->is_attempt = !begun->host->has_open_moves; /* it says nothing about those */
         end_dry_run(self);

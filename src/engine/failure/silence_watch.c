@@ -37,8 +37,10 @@ msk_silence_watch_free(MskSilenceWatch *self)
 }
 
 static bool
-list_hosts(MskSilenceWatch *self, MskStore *store, GError **error)
+list_hosts(MskSilenceWatch *self, const MskRecoveryContext *context, GError **error)
 {
+    MskStore *store = context->store;
+    bool watches_all = context->settings->observes;
     g_autoptr(GPtrArray) with_check_ins = NULL;
     g_autoptr(GPtrArray) checks = NULL;
     g_autoptr(GHashTable) watched = g_hash_table_new(g_str_hash, g_str_equal);
@@ -58,14 +60,14 @@ list_hosts(MskSilenceWatch *self, MskStore *store, GError **error)
             (void) g_hash_table_add(watched, check->host_uuid); /* a set */
         }
     }
-    if (g_hash_table_size(watched) > 0 &&
+    if ((watches_all || g_hash_table_size(watched) > 0) &&
         msk_store_host_list(store, NULL, NULL, &hosts, error) != MSK_STORE_DONE) {
         return false;
     }
     for (unsigned i = hosts != NULL ? hosts->len : 0; i > 0; i--) {
         const MskHost *host = g_ptr_array_index(hosts, i - 1);
 
-        if (!g_hash_table_contains(watched, host->uuid)) {
+        if (!watches_all && !g_hash_table_contains(watched, host->uuid)) {
             (void) g_ptr_array_remove_index_fast(hosts, i - 1); /* the array frees it */
         }
     }
@@ -197,7 +199,7 @@ run(const MskJob *job)
     g_autoptr(GError) error = NULL;
 
     if ((self->listed_us == 0 || msk_now_us() - self->listed_us >= MSK_SEGMENTS_AGE_US) &&
-        !list_hosts(self, job->context->store, &list_error)) {
+        !list_hosts(self, job->context, &list_error)) {
         msk_outage_log_add(job->context->outages, MSK_STORE_FAILED, list_error);
     }
     if (judge_hosts(job, &error) == MSK_STORE_FAILED) {

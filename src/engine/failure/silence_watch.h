@@ -8,6 +8,7 @@
  *
  * It watches the hosts that have such a device, or monitors that check in. For any other host,
  * silence cannot be told from a nova-compute that is stopped, and nothing could follow from it.
+ * An observer watches all hosts, as their monitors report to the Masakari that acts.
  *
  * Threads: that of msk_engine_run().
  */

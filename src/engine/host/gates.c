@@ -289,14 +289,16 @@ check_fencing(const MskGateFacts *facts)
                       "host '%s' is not fenced while it could not be evacuated: %s", host_of(facts),
                       facts->life.reason);
     }
-    if (facts->settings->dry_run) {
+    if (facts->settings->dry_run && !facts->settings->observes) {
         return answer(MSK_GATE_OPEN, 0, "Dry run: host '%s' would be fenced now", host_of(facts));
     }
     if (!facts->is_report_fresh && !msk_has_stayed_silent(facts) &&
         !is_alive_without_storage(facts)) {
         return watch_longer(facts);
     }
-    return (MskGateAnswer){.position = MSK_GATE_NEEDS_FENCING};
+    return facts->settings->observes
+               ? answer(MSK_GATE_OPEN, 0, "host '%s' would be fenced now", host_of(facts))
+               : (MskGateAnswer){.position = MSK_GATE_NEEDS_FENCING};
 }
 
 static MskGateAnswer

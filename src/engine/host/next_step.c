@@ -48,12 +48,25 @@ msk_host_failure_cause(const MskHostRecord *record)
                : "a monitor reported it as failed";
 }
 
+static const char *
+unconfirmed_cause(const MskHostRecord *record)
+{
+    return record->evidence.absence == MSK_ABSENCE_SILENT ? "its signs of life have stopped"
+                                                          : "its cluster has lost it";
+}
+
 /* in_service, degraded or returning, and missing. */
 static MskHostStep
 begin_failure(const MskHostFacts *facts)
 {
     const MskHostRecord *record = facts->record;
 
+    /* An observer's host is suspect until it is back, and never shown as being fenced. */
+    if (facts->settings->observes) {
+        return enter_by(MSK_INPUT_REPORTED, record->evidence.absence == MSK_ABSENCE_FAILED
+                                                ? msk_host_failure_cause(record)
+                                                : unconfirmed_cause(record));
+    }
     if (facts->settings->dry_run && msk_attempts_are_over(&record->attempts)) {
         return hold("[host_failure] dry_run is set");
     }
@@ -69,9 +82,7 @@ begin_failure(const MskHostFacts *facts)
     if (record->state == MSK_HOST_RETURNING && !record->has_open_moves) {
         return step(MSK_HOST_CHECK_EMPTY); /* a repaired host may well be switched off again */
     }
-    return enter_by(MSK_INPUT_NEEDS_PROOF, record->evidence.absence == MSK_ABSENCE_SILENT
-                                               ? "its signs of life have stopped"
-                                               : "its cluster has lost it");
+    return enter_by(MSK_INPUT_NEEDS_PROOF, unconfirmed_cause(record));
 }
 
 static MskHostStep

@@ -393,6 +393,9 @@ object_by_wishes(const MskStorageFacts *facts)
     if (record->storage.wish != MSK_LOSS_FENCE && !settings->fences_on_storage_loss) {
         return "[host_failure] fence_on_storage_loss is false";
     }
+    if (settings->observes) {
+        return "the engine only observes";
+    }
     if (facts->is_paused || settings->disarmed != NULL || settings->dry_run) {
         return "the recovery of hosts is paused, disarmed or in a dry run";
     }

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/number.h"
 #include "engine/core/hooks.h"
+#include "engine/core/observer.h"
 #include "engine/core/records.h"
 
 #define POLL_FRACTION 16 /* the end of an operation is noticed this part of its duration late */
@@ -175,6 +176,38 @@ skip_unmarked(MskAttempt *self)
                        MSK_DETAILS("reason", why, "name", self->server->name, "instance_project",
                                    self->server->project, "progress_text", progress));
     end_skipped(self, MSK_OUTAGE_LEFT_DOWN, g_intern_string(why));
+}
+
+bool
+msk_attempt_only_observes(MskAttempt *self, bool resumes)
+{
+    MskRecovery *recovery = self->recovery;
+    const MskInstanceRecord *record = recovery->instance;
+    bool has_booted = recovery->incident == MSK_INCIDENT_HOST_BOOTED;
+
+    if (!recovery->context->settings->observes) {
+        return false;
+    }
+    g_autofree char *reason = g_strdup(
+        resumes      ? "an I/O error has paused it, and its storage works again"
+        : has_booted ? "it went down with its host, which has booted"
+        : recovery->incident == MSK_INCIDENT_DOWN ? "it has crashed"
+                                                  : "its guest hangs, or has had I/O errors");
+    const MskObservedFailure what = {.instance_uuid = record->uuid,
+                                     .instance_name =
+                                         self->server != NULL ? self->server->name : NULL,
+                                     .failure = msk_later_of(record->reported_at, record->since),
+                                     .action = resumes      ? MSK_WOULD_RESUME
+                                               : has_booted ? MSK_WOULD_START
+                                                            : MSK_WOULD_RESTART,
+                                     .reason = reason,
+                                     .noticed_at = msk_to_wall(record->since, record->ahead_us)};
+
+    if (msk_observe(recovery, what)) {
+        msk_attempt_note_result(self, MSK_OUTAGE_LEFT_DOWN, MSK_ONLY_OBSERVES);
+        msk_end_observed(recovery);
+    }
+    return true;
 }
 
 static void

@@ -100,3 +100,7 @@ void msk_attempt_note_result(MskAttempt *self, MskOutageResult result, const cha
 
 /** msk_attempt_finish: runs the last hooks first. @reason: (static) */
 void msk_attempt_finish(MskAttempt *self, const char *reason);
+
+/** msk_attempt_only_observes: comes before the first request. An observer stores what it would have
+ *  done, and ends the attempt. Returns: whether this engine is one. */
+bool msk_attempt_only_observes(MskAttempt *self, bool resumes);

@@ -225,6 +225,9 @@ stop_instance(MskAttempt *self)
         if (verdict != MSK_VERDICT_RESTART) {
             return verdict == MSK_VERDICT_RUNNING ? end_start_task(self) : MSK_PHASE_ENDED;
         }
+        if (msk_attempt_only_observes(self, false)) {
+            return MSK_PHASE_ENDED;
+        }
         if (msk_hooks_due(self->recovery, MSK_TASK_STOP)) {
             bool goes_on = expect_stop_by_hook(self) && msk_attempt_run_hooks(self, MSK_TASK_STOP);
 

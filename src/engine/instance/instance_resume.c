@@ -3,13 +3,16 @@
 
 #include "engine/instance/attempt.h"
 
-/* Returns: false when the recovery was stopped. */
+/* Returns: false when the recovery has ended, or was stopped. */
 static bool
 request(MskAttempt *self, bool paused)
 {
     MskComputeCall call = {0};
     g_autoptr(GError) error = NULL;
 
+    if (msk_attempt_only_observes(self, true)) {
+        return false;
+    }
     /* If the instance or its host fails now, this pause must not pass for the owner's. */
     self->state.own_stop = MSK_OWN_STOP_REQUESTED;
     MskActResult result =

@@ -19,6 +19,9 @@ set(MskHostReading *reading, const MskGuest *guest, MskAutostart autostart)
     MskComputeCall call = msk_job_call(reading->job);
     g_autoptr(GError) error = NULL;
 
+    if (reading->context->settings->observes) {
+        return true; /* nothing is evacuated, so the flag does no harm */
+    }
     if (msk_compute_set_autostart(reading->context->compute, &call, &ref, autostart, &error)) {
         log_info("Instance %s of host %s: %s", ref.uuid, ref.host, results[autostart]);
         return true;

@@ -38,7 +38,7 @@ define_again(MskHostReading *reading, const MskPlacement *placement, bool *ret_i
     g_autoptr(GError) error = NULL;
 
     /* Otherwise it was migrated before the host died, and the inventory follows it. */
-    *ret_is_defined = search.runs == NULL;
+    *ret_is_defined = search.runs == NULL && !reading->context->settings->observes;
     if (!*ret_is_defined ||
         msk_reading_clean_up(reading, MSK_ACT_DEFINE, ref.uuid, placement->definition, &error)) {
         return true;

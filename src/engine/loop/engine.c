@@ -6,6 +6,7 @@
 #include "engine/core/host_backend.h"
 #include "engine/core/records.h"
 #include "engine/failure/device_watch.h"
+#include "engine/failure/observer_watch.h"
 #include "engine/failure/silence_watch.h"
 #include "engine/failure/storage_watch.h"
 #include "engine/host/host_table.h"
@@ -505,7 +506,11 @@ take_next_steps(MskEngine *self)
     msk_engine_count_down(&overview);
     msk_engine_count_work(overview.work);
     msk_forecast_start_job(&self->context, self->jobs);
-    msk_announce(&self->context, self->jobs);
+    if (self->settings.observes) {
+        msk_watch_observations(self->jobs);
+    } else {
+        msk_announce(&self->context, self->jobs);
+    }
     msk_purge_history(&self->context, self->jobs);
     /* This reads every host, so it is done less often while none is troubled. */
     if (msk_metrics_are_on() &&

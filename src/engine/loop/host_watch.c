@@ -116,7 +116,8 @@ restore(const Watch *self)
 {
     const MskHostRecord *record = self->record;
     const MskRestoreRequest request = {.status = record, .job = self->job};
-    MskRestore result = MSK_RESTORE_STEP;
+    /* An observer has changed nothing that it could undo. */
+    MskRestore result = self->settings->observes ? MSK_RESTORE_DONE : MSK_RESTORE_STEP;
 
     if (msk_host_is_no_target(record)) {
         note_wait(self, MSK_LOG_INFO,

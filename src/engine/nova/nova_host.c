@@ -57,7 +57,9 @@ start_jobs(const MskRecoveryContext *context, MskJobs *jobs)
         msk_jobs_start(jobs, "Nova", check_nova, NULL, NULL);
     }
     msk_nova_remember_hypervisors(context, jobs);
-    msk_nova_watch_late_targets(context, jobs);
+    if (!context->settings->observes) {
+        msk_nova_watch_late_targets(context, jobs);
+    }
 }
 
 static MskLife

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/core/hooks.h"
+#include "engine/core/observer.h"
 #include "engine/core/records.h"
 #include "store/records/host_states.h"
 
@@ -179,6 +180,28 @@ confirm(Process *self)
     }
 }
 
+static void
+observe(MskRecovery *recovery)
+{
+    g_autoptr(MskHostRecord) record = NULL;
+    char reason[] = "that service has stopped";
+
+    if (MSK_RECOVERY_STORE(recovery, msk_store_host_record, recovery->host->uuid, &record) !=
+        MSK_STORE_DONE) {
+        msk_recovery_hold(recovery, "its host was removed");
+        return;
+    }
+    MskRecordTime failed_at = msk_later_of(record->evidence.service_failed_at, record->since);
+    const MskObservedFailure what = {.failure = failed_at,
+                                     .action = MSK_WOULD_DISABLE,
+                                     .reason = reason,
+                                     .noticed_at = msk_to_wall(failed_at, record->ahead_us)};
+
+    if (msk_observe(recovery, what)) {
+        msk_end_observed(recovery);
+    }
+}
+
 void
 msk_recover_process(MskRecovery *recovery)
 {
@@ -194,12 +217,17 @@ msk_recover_process(MskRecovery *recovery)
                         msk_now_us() +
                         recovery->context->settings->wait_period_after_service_update_us};
 
-    if (is_needed(recovery) && msk_recovery_begin(recovery, &names, MSK_FLOW_PROCESS) &&
-        run_hooks(&self, TASK_DISABLE) &&
-        (!msk_recovery_flow_has(recovery->tasks, TASK_DISABLE) || disable(&self)) &&
-        run_hooks(&self, TASK_CONFIRM) &&
-        (!msk_recovery_flow_has(recovery->tasks, TASK_CONFIRM) || confirm(&self)) &&
-        run_hooks(&self, MSK_FLOW_MAX_TASKS)) {
+    if (!is_needed(recovery)) {
+        return;
+    }
+    if (recovery->context->settings->observes) {
+        observe(recovery);
+    } else if (msk_recovery_begin(recovery, &names, MSK_FLOW_PROCESS) &&
+               run_hooks(&self, TASK_DISABLE) &&
+               (!msk_recovery_flow_has(recovery->tasks, TASK_DISABLE) || disable(&self)) &&
+               run_hooks(&self, TASK_CONFIRM) &&
+               (!msk_recovery_flow_has(recovery->tasks, TASK_CONFIRM) || confirm(&self)) &&
+               run_hooks(&self, MSK_FLOW_MAX_TASKS)) {
         (void) msk_recovery_end(recovery, MSK_NOTIFICATION_FINISHED, false,
                                 "the compute service is disabled", NULL);
     }

@@ -98,7 +98,10 @@ msk_survey_apply_findings(MskSurvey *self, const GPtrArray *findings)
         MskTarget *host = g_ptr_array_index(hosts, i);
 
         host->lapse = host->hold;
-        host->restart_lapse = host->hold == MSK_REASON_NO_ENGINE ? host->hold : MSK_REASON_NONE;
+        host->restart_lapse =
+            host->hold == MSK_REASON_NO_ENGINE || host->hold == MSK_REASON_OBSERVING
+                ? host->hold
+                : MSK_REASON_NONE;
     }
     for (unsigned i = 0; i < findings->len; i++) {
         const MskFinding *finding = g_ptr_array_index(findings, i);
@@ -140,6 +143,9 @@ hold_of(const MskRecoveryContext *context, const MskSegment *segment, const GPtr
 {
     if (!segment->enabled) {
         return MSK_REASON_SEGMENT_DISABLED;
+    }
+    if (msk_store_is_observers(context->store)) {
+        return MSK_REASON_OBSERVING;
     }
     if (msk_pause_find(pauses, segment->uuid) != NULL) {
         return MSK_REASON_PAUSED;

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "config/observer_option.h"
 #include "fence/device_check.h"
 
 #define MAX_SECONDS (10LL * 365 * 24 * 3600)
@@ -470,6 +471,7 @@ msk_engine_add_options(MskConfigSchema *schema)
     msk_config_schema_add(schema, upkeep_options, G_N_ELEMENTS(upkeep_options));
     msk_config_schema_add(schema, options, G_N_ELEMENTS(options));
     msk_config_schema_add(schema, host_options, G_N_ELEMENTS(host_options));
+    msk_observer_add_option(schema);
     msk_engine_flows_add_options(schema);
     msk_fence_checker_add_options(schema);
     msk_config_schema_add(schema, fence_options, G_N_ELEMENTS(fence_options));
@@ -610,7 +612,8 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
         .evacuate_all_instances = msk_config_bool(config, group, "evacuate_all_instances"),
         .ignore_error_instances = msk_config_bool(config, group, "ignore_instances_in_error_state"),
         .join_aggregates = msk_config_bool(config, group, "add_reserved_host_to_aggregate"),
-        .dry_run = msk_config_bool(config, group, "dry_run"),
+        .dry_run = self->observes || msk_config_bool(config, group, "dry_run"),
+        .observes = self->observes,
         .restart_after_boot = msk_config_bool(config, group, "restart_after_boot"),
         /* Interned, as recoveries keep copies of this struct. */
         .ha_key =
@@ -657,6 +660,7 @@ msk_engine_settings_load_options(const MskConfig *config, MskEngineSettings *ret
         .retry_interval_us = seconds(config, "process_unfinished_notifications_interval"),
         .expiry_check_interval_us = seconds(config, "check_expired_notifications_interval"),
         .expiry_age_us = seconds(config, "notifications_expired_interval"),
+        .observes = msk_config_observes(config),
         .process_all_instances =
             msk_config_bool(config, "instance_failure", "process_all_instances"),
         .restart_stopped_instances =

@@ -24,7 +24,8 @@ typedef struct {
     bool evacuate_all_instances;
     bool ignore_error_instances;
     bool join_aggregates; /* add_reserved_host_to_aggregate */
-    bool dry_run;
+    bool dry_run;         /* also for an observer, which has all that a dry run holds, and more */
+    bool observes;        /* [DEFAULT] observe_only */
     bool restart_after_boot;
     const char *ha_key;         /* (static) (nullable) ha_enabled_instance_metadata_key */
     const char *disable_reason; /* (static) (nullable) service_disable_reason */
@@ -60,6 +61,7 @@ typedef struct {
     int64_t retry_interval_us;        /* process_unfinished_notifications_interval */
     int64_t expiry_check_interval_us; /* check_expired_notifications_interval */
     int64_t expiry_age_us;            /* notifications_expired_interval */
+    bool observes;                    /* as above, without the lock */
     bool process_all_instances;
     bool restart_stopped_instances;
     char *ha_enabled_key; /* ha_enabled_instance_metadata_key */

@@ -94,3 +94,10 @@ bool msk_operate_reboot_forget(MskOperation *op, GError **error);
 bool msk_operate_finding_acknowledge(MskOperation *op, GError **error);
 bool msk_operate_finding_unacknowledge(MskOperation *op, GError **error);
 bool msk_operate_monitor_forget(MskOperation *op, GError **error);
+
+/* observer_commands.c, observer_import.c */
+/** msk_operation_check_observer: @error: %MSK_ERROR_CONFLICT unless the database is an observer's.
+ */
+bool msk_operation_check_observer(const MskOperation *op, GError **error);
+bool msk_operate_observer_import(MskOperation *op, GError **error);
+bool msk_operate_observer_promote(MskOperation *op, GError **error);

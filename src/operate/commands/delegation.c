@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "bus/wakeup.h"
 #include "operate/commands/commands.h"
+#include "program/service_options.h"
 #include "store/records/requests.h"
 
 static const char *
@@ -16,9 +17,7 @@ text_of(const json_t *object, const char *key)
 char *
 msk_delegation_wakeup_dir(const MskConfig *config)
 {
-    const char *state_path = msk_config_string(config, "DEFAULT", "state_path");
-
-    return g_build_filename(state_path == NULL ? "" : state_path, "commands", NULL);
+    return msk_service_state_dir(config, "commands");
 }
 
 /* ---- the command ------------------------------------------------------------------------- */

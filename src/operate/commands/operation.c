@@ -46,6 +46,8 @@ static const struct {
     {"finding acknowledge", msk_operate_finding_acknowledge},
     {"finding unacknowledge", msk_operate_finding_unacknowledge},
     {"monitor forget", msk_operate_monitor_forget},
+    {"observer import", msk_operate_observer_import},
+    {"observer promote", msk_operate_observer_promote},
 };
 
 GQuark
@@ -79,9 +81,33 @@ msk_check_reason(const char *reason, GError **error)
     return true;
 }
 
+/* These change only what is watched. Even a pause is refused, as it could be taken for a pause of
+ * the Masakari that acts. */
+static bool
+is_for_observer(const char *command)
+{
+    static const char *const beginnings[] = {"segment ",         "host add", "host remove",
+                                             "host maintenance", "finding ", "monitor ",
+                                             "observer "};
+
+    for (size_t i = 0; command != NULL && i < G_N_ELEMENTS(beginnings); i++) {
+        if (g_str_has_prefix(command, beginnings[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 run_command(MskOperation *self, GError **error)
 {
+    if (msk_store_is_observers(self->store) && !is_for_observer(self->command)) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "'%s' is refused, as this deployment only observes ([DEFAULT] observe_only); "
+                    "nothing was changed. Use the Masakari that acts",
+                    self->command);
+        return false;
+    }
     for (size_t i = 0; i < G_N_ELEMENTS(commands); i++) {
         if (g_strcmp0(commands[i].name, self->command) == 0) {
             return commands[i].run(self, error);

@@ -31,7 +31,7 @@ static void
 take_advice(const MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHostRecord *record,
             bool is_urgent)
 {
-    MskHostAdvice advice = msk_host_advise(record, self->overview.pauses);
+    MskHostAdvice advice = msk_host_advise(record, &self->overview);
 
     g_free(entry->waits_for);
     g_free(entry->command);
@@ -262,8 +262,14 @@ msk_history_note_records(MskHistoryBuilder *self, const MskHistory *history, Msk
         return false;
     }
     for (unsigned i = 0; i < self->entries->len; i++) {
-        confirm_cancelled(self, g_ptr_array_index(self->entries, i), history, open);
-        close_unconfirmed(g_ptr_array_index(self->entries, i), open);
+        MskHistoryEntry *entry = g_ptr_array_index(self->entries, i);
+
+        /* An observer recovers no host, so one that is back was no false alarm for that. */
+        if (self->overview.of_observer && entry->host_state == MSK_ENTRY_HOST_ALIVE) {
+            entry->host_state = MSK_ENTRY_HOST_UNKNOWN;
+        }
+        confirm_cancelled(self, entry, history, open);
+        close_unconfirmed(entry, open);
     }
     return true;
 }

@@ -74,7 +74,7 @@ msk_history_note_storage_event(MskHistoryBuilder *self, const MskEvent *event)
 static void
 advise(const MskHistoryBuilder *self, MskHistoryEntry *entry, const MskHostRecord *host)
 {
-    g_auto(MskHostAdvice) advice = msk_host_advise(host, self->overview.pauses);
+    g_auto(MskHostAdvice) advice = msk_host_advise(host, &self->overview);
     bool is_fenced_soon =
         msk_host_loss_wish(host) == MSK_LOSS_FENCE && !host->storage.is_shared_outage;
 

@@ -61,7 +61,9 @@ load_hosts(MskForecastView *self, const MskViewQuery *query, MskSurveyScope scop
     MskStore *store = query->store;
 
     begin(self, scope);
-    self->ignores_lapses = query->ignores_lapses;
+    /* The only use of an observer's what-if is to show what an engine that acts would do. */
+    self->ignores_lapses =
+        query->ignores_lapses || (scope == MSK_SURVEY_FAILED && msk_store_is_observers(store));
     self->opened = msk_operator_context_new(query->config, store, NULL, error);
     if (self->opened == NULL) {
         return backend_failed(query, error);
@@ -208,7 +210,12 @@ add_notes(MskForecastView *self)
         g_ptr_array_add(self->notes, g_strdup("A pause holds the recovery of hosts until it ends; "
                                               "see 'masakari-status pauses'."));
     }
-    if (settings.dry_run || settings.disarmed != NULL) {
+    if (settings.observes) {
+        add_note(self, self->ignores_lapses
+                           ? MSK_OBSERVER_TEXT " This forecast is for an engine that acts."
+                           : MSK_OBSERVER_TEXT " To see what an engine that acts would protect, "
+                                               "add --ignore-lapses.");
+    } else if (settings.dry_run || settings.disarmed != NULL) {
         g_ptr_array_add(self->notes,
                         g_strdup_printf("No host is recovered now, because of [host_failure] %s.",
                                         settings.dry_run ? "dry_run" : settings.disarmed));

@@ -386,7 +386,7 @@ static json_t *
 describe_host(const MskHostsView *self, const MskHostRecord *status, const GPtrArray *instances,
               const GPtrArray *down)
 {
-    g_auto(MskHostAdvice) advice = msk_host_advise(status, self->overview.pauses);
+    g_auto(MskHostAdvice) advice = msk_host_advise(status, &self->overview);
     MskRecordTime missing_since = {msk_host_is_alive(status) ? 0
                                                              : status->evidence.missing_since.us};
     MskWallTime until =

@@ -125,7 +125,7 @@ add_hosts_to_return(Search *self)
             !g_hash_table_add(self->needs.hosts, record->host->name)) {
             continue;
         }
-        g_auto(MskHostAdvice) advice = msk_host_advise(record, self->view->overview.pauses);
+        g_auto(MskHostAdvice) advice = msk_host_advise(record, &self->view->overview);
         g_autofree char *name = msk_quoted(record->host->name);
         g_autofree char *title =
             g_strdup_printf("Host %s is %s", name,
@@ -175,7 +175,8 @@ add_findings(Search *self, const GPtrArray *findings, MskFindingLevel level)
         const MskFinding *finding = g_ptr_array_index(findings, i);
 
         if (finding->level != level || finding->acknowledged_by != NULL ||
-            repeats_host(self, finding) || is_outdated(self, finding)) {
+            repeats_host(self, finding) || is_outdated(self, finding) ||
+            msk_finding_is(finding, MSK_FOUND_OBSERVE_ONLY)) {
             continue;
         }
         const char *place = finding->host != NULL ? finding->host : finding->segment;

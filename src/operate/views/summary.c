@@ -100,6 +100,28 @@ sum_up_protection(const MskHostsView *view)
     return cover;
 }
 
+static void
+tell_of_observer(const MskHostsView *view, GString *text)
+{
+    MskProtection sum = {0};
+    GHashTableIter iter;
+    void *counts = NULL;
+
+    g_string_append(text, MSK_OBSERVER_TEXT);
+    g_hash_table_iter_init(&iter, view->protection.forecast->hosts);
+    while (g_hash_table_iter_next(&iter, NULL, &counts)) {
+        MskProtection one = msk_protection_of(counts, false, false);
+
+        add_protection(&sum, &one);
+    }
+    unsigned n = msk_protection_total(&sum) - sum.n_excluded;
+
+    if (n > 0) {
+        g_string_append_printf(text, " If it acted, %u of %u instance%s would find another host.",
+                               sum.n_protected, n, n == 1 ? "" : "s");
+    }
+}
+
 /* @text: (out) Returns: (static) the state. Only "protected" may be shown as green. */
 static const char *
 judge_protection(const MskHostsView *view, const Cover *cover, GString *text)
@@ -107,6 +129,10 @@ judge_protection(const MskHostsView *view, const Cover *cover, GString *text)
     const MskProtection *sum = &cover->sum;
     unsigned n = msk_protection_total(sum) - sum->n_excluded;
 
+    if (view->overview.of_observer) {
+        tell_of_observer(view, text);
+        return "unprotected";
+    }
     if (view->n_engines == 0 || view->hosts->len == 0) {
         g_string_append(text, view->n_engines == 0
                                   ? "Nothing is protected: no masakari-engine is running."
@@ -285,10 +311,10 @@ msk_view_summary(const MskViewQuery *query, GError **error)
     for (unsigned i = 0; i < view.overview.work->len; i++) {
         msk_json_push(work, msk_view_work_json(g_ptr_array_index(view.overview.work, i)));
     }
-    return json_pack("{s:o, s:s, s:i, s:b, s:o, s:O, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:i}",
-                     "time", msk_json_time(now_us), "backend",
-                     msk_config_string(query->config, "DEFAULT", "compute_driver"), "engines",
-                     view.n_engines, "findings_current", view.basis.are_current, "down",
+    return json_pack("{s:b, s:o, s:s, s:i, s:b, s:o, s:O, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:i}",
+                     "observe_only", view.overview.of_observer, "time", msk_json_time(now_us),
+                     "backend", msk_config_string(query->config, "DEFAULT", "compute_driver"),
+                     "engines", view.n_engines, "findings_current", view.basis.are_current, "down",
                      describe_down(&view), "needs", needs.list, "needs_total", needs.n,
                      "protection", describe_protection(&view), "findings",
                      count_findings(findings.findings), "states", states, "segments",

@@ -18,6 +18,8 @@
 
 #define MSK_VIEW_MAX_LIMIT 100000
 
+#define MSK_OBSERVER_TEXT "Nothing is protected by this engine: it only observes."
+
 /* Each view reads the members that it has a use for. All strings are owned, and (nullable). */
 typedef struct {
     MskConfig *config; /* these two are borrowed */
@@ -80,9 +82,10 @@ json_t *msk_view_findings(const MskViewQuery *query, GError **error);
 json_t *msk_view_monitors(const MskViewQuery *query, GError **error);
 
 json_t *msk_view_outages(const MskViewQuery *query, GError **error);
-/* These two read one page, and add "next_marker", and a "note" that explains an empty list. */
+/* These three read one page, and add "next_marker", and a "note" that explains an empty list. */
 json_t *msk_view_events(const MskViewQuery *query, GError **error);
 json_t *msk_view_notifications(const MskViewQuery *query, GError **error);
+json_t *msk_view_observations(const MskViewQuery *query, GError **error);
 
 /* ---- for the views ----------------------------------------------------------------------- */
 

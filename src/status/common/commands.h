@@ -19,6 +19,7 @@ bool msk_status_instances(MskCommandCall *call, GError **error);
 bool msk_status_monitors(MskCommandCall *call, GError **error);
 bool msk_status_notifications(MskCommandCall *call, GError **error);
 bool msk_status_pauses(MskCommandCall *call, GError **error);
+bool msk_status_observations(MskCommandCall *call, GError **error);
 bool msk_status_reboots(MskCommandCall *call, GError **error);
 bool msk_status_report(MskCommandCall *call, GError **error);
 bool msk_status_segments(MskCommandCall *call, GError **error);

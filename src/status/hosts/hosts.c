@@ -28,7 +28,7 @@ add_cell(GString *out, const char *text, long width)
 static void
 add_details(GString *out, const MskHostsView *self, const MskHostRecord *status, char **last_wait)
 {
-    g_auto(MskHostAdvice) advice = msk_host_advise(status, self->overview.pauses);
+    g_auto(MskHostAdvice) advice = msk_host_advise(status, &self->overview);
     bool is_repeated = advice.waits_for != NULL && g_strcmp0(advice.waits_for, *last_wait) == 0;
 
     if (is_repeated) {
@@ -195,6 +195,9 @@ add_summary(GString *out, const MskHostsView *self)
         }
     }
     add_sentence(out, msk_left_down_text(self->n_left));
+    if (self->overview.of_observer) {
+        g_string_append(out, MSK_OBSERVER_TEXT "\n");
+    }
     if (self->n_engines == 0) {
         g_string_append(out, MSK_NO_ENGINE_TEXT "\n");
     }

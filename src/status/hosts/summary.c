@@ -57,6 +57,9 @@ add_summary(GString *out, const json_t *root)
     if (json_array_size(json_object_get(root, "work")) > 0) {
         g_string_append(out, "Planned work is under way; see 'masakari-status work'.\n");
     }
+    if (msk_flag_at(root, "observe_only")) {
+        g_string_append(out, "'masakari-status observations' shows what it would have done.\n");
+    }
     if (n_needs == 0) {
         g_string_append(out, "Nothing needs you.\n");
     }

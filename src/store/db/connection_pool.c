@@ -3,6 +3,7 @@
 #include "store/db/connection_pool.h"
 
 #include "base/error.h"
+#include "store/db/observer_mark.h"
 #include "base/log.h"
 #include "store/db/store_private.h"
 
@@ -21,7 +22,8 @@ struct MskConnectionPool {
     unsigned busy_timeout_ms;
     int64_t timeout_us;
     int64_t recycle_us; /* close connections that are older; 0 or less: never */
-    bool of_python;     /* see MskStoreOptions */
+    bool of_python;     /* for these two, see MskStoreOptions */
+    bool of_observer;
     GMutex mutex;
     GCond changed;      /* a connection came back, or one less is open */
     GPtrArray *idle;    /* idle MskDb; taken last in, first out, for a warm cache */
@@ -52,8 +54,10 @@ open_checked(const MskConnectionPool *self, GError **error)
                     self->name);
         return NULL;
     }
-    if (!self->of_python && !msk_store_check_schema(db, error)) {
-        if (error != NULL && g_error_matches(*error, MSK_ERROR, MSK_ERROR_CONFLICT)) {
+    if (!self->of_python && (!msk_db_check_observer_mark(db, self->of_observer, error) ||
+                             !msk_store_check_schema(db, error))) {
+        if (error != NULL && (g_error_matches(*error, MSK_ERROR, MSK_ERROR_CONFLICT) ||
+                              g_error_matches(*error, MSK_ERROR, MSK_ERROR_INVALID))) {
             g_prefix_error(error, "database %s: ", self->name);
         }
         return NULL;
@@ -104,6 +108,7 @@ msk_connection_pool_new(const MskDbDriver *driver, const char *location,
     self->timeout_us = timeout_ms * G_TIME_SPAN_MILLISECOND;
     self->recycle_us = options->recycle_s * G_USEC_PER_SEC;
     self->of_python = options->of_python;
+    self->of_observer = options->of_observer;
     self->idle = g_ptr_array_new_with_free_func(close_item);
     g_mutex_init(&self->mutex);
     g_cond_init(&self->changed);

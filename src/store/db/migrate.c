@@ -3,6 +3,7 @@
 #include "store/db/store_private.h"
 
 #include "base/error.h"
+#include "store/db/observer_mark.h"
 
 #include <string.h>
 
@@ -29,6 +30,7 @@ typedef struct {
     MskPrepareStep prepare_step;
     const MskMigration *step; /* the one at hand */
     const char *location;     /* for messages */
+    bool of_observer;
     /* What the Python tool has left: */
     char *revision;    /* of masakari; NULL: none */
     char *taskflow;    /* NULL: none */
@@ -204,7 +206,8 @@ prepare(MskDb *db, void *data, GError **error)
                : MSK_STORE_FAILED;
 }
 
-/* Records the steps that Python Masakari has already applied. */
+/* Records the steps that Python Masakari has already applied, or that a new database is an
+ * observer's. */
 static MskStoreResult
 adopt(MskDb *db, void *data, GError **error)
 {
@@ -221,8 +224,10 @@ adopt(MskDb *db, void *data, GError **error)
             return MSK_STORE_FAILED;
         }
     }
-    return sync->taskflow == NULL || record(db, TASKFLOW_MIGRATION, error) ? MSK_STORE_DONE
-                                                                           : MSK_STORE_FAILED;
+    return (sync->taskflow == NULL || record(db, TASKFLOW_MIGRATION, error)) &&
+                   (!sync->of_observer || record(db, MSK_OBSERVER_MARK, error))
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
 }
 
 static MskStoreResult
@@ -300,8 +305,11 @@ apply_steps(MskDb *db, Sync *sync, int last, GError **error)
 static bool
 check_steps(MskDb *db, const MskMigration *steps, bool all, GError **error)
 {
-    g_autoptr(MskDbStatement) row = msk_db_query(
-        db, "SELECT name FROM masakari_c_migrations ORDER BY name", MSK_DB_NO_ARGS, error);
+    g_autoptr(MskDbStatement) row =
+        msk_db_query(db,
+                     "SELECT name FROM masakari_c_migrations WHERE name <> '" MSK_OBSERVER_MARK
+                     "' ORDER BY name",
+                     MSK_DB_NO_ARGS, error);
     int more = row != NULL ? msk_db_step(row, error) : -1;
     unsigned known = 0;
     unsigned wanted = 0;
@@ -407,11 +415,24 @@ sync_clear(Sync *sync)
 }
 
 static bool
+check_mark(MskDb *db, const Sync *sync, GError **error)
+{
+    if (!msk_db_check_observer_mark(db, sync->of_observer, error)) {
+        if (g_error_matches(*error, MSK_ERROR, MSK_ERROR_INVALID)) {
+            g_prefix_error(error, "database %s: ", sync->location);
+        }
+        return false;
+    }
+    return true;
+}
+
+/* The mark is checked before the first change, which is SQLite's journal mode. */
+static bool
 sync_once(MskDb *db, Sync *sync, int last, GError **error)
 {
     sync_clear(sync);
-    return db->driver->check(db, error) &&
-           (db->driver->lock_schema == NULL || db->driver->lock_schema(db, error)) &&
+    return (db->driver->lock_schema == NULL || db->driver->lock_schema(db, error)) &&
+           check_mark(db, sync, error) && db->driver->check(db, error) &&
            take_over(db, sync, error) && check_steps(db, sync->steps, false, error) &&
            apply_steps(db, sync, last, error) &&
            (db->driver->align_collations == NULL || db->driver->align_collations(db, error));
@@ -450,7 +471,10 @@ msk_store_migrate(const MskStoreOptions *options, const char *version, MskPrepar
         return false;
     }
     g_autofree char *name = driver->describe(location);
-    Sync sync = {.steps = driver->migrations, .prepare_step = prepare_step, .location = name};
+    Sync sync = {.steps = driver->migrations,
+                 .prepare_step = prepare_step,
+                 .location = name,
+                 .of_observer = options->of_observer};
     int last = last_wanted(sync.steps, version, error);
 
     if (last < 0) {

@@ -25,6 +25,7 @@ struct MskStore {
     const MskDbDriver *driver;
     MskConnectionPool *pool;
     unsigned busy_timeout_ms;
+    bool of_observer;
     MskGroupCommit *writes;
     int64_t writer;     /* identifies this program among the database's writers */
     int64_t last_token; /* of a write; only the one that is under way uses it */
@@ -273,6 +274,7 @@ msk_store_open_with(const MskDbDriver *driver, const char *location, const MskSt
     self->driver = driver;
     self->pool = pool;
     self->busy_timeout_ms = options->busy_timeout_ms;
+    self->of_observer = options->of_observer;
     self->writes = msk_group_commit_new(run_write, self);
     self->writer = make_writer();
     g_mutex_init(&self->lock);
@@ -313,6 +315,12 @@ msk_store_free(MskStore *self)
     g_clear_error(&self->write_failure);
     g_mutex_clear(&self->lock);
     g_free(self);
+}
+
+bool
+msk_store_is_observers(const MskStore *self)
+{
+    return self->of_observer;
 }
 
 const MskDbDriver *

@@ -51,6 +51,7 @@ typedef struct {
     unsigned pool_timeout_ms; /* and for a connection; 0: twice busy_timeout_ms */
     int64_t recycle_s;        /* connections are closed at this age; 0 or less: never */
     bool of_python;           /* accept Python Masakari's tables alone, for listing */
+    bool of_observer;         /* [DEFAULT] observe_only; see observer_mark.h */
 } MskStoreOptions;
 
 /**
@@ -58,11 +59,15 @@ typedef struct {
  * @error: %MSK_ERROR_INVALID when the connection string cannot be used; its message names what is
  *   allowed, and never holds a password. %MSK_ERROR_CONFLICT when the schema is not the one this
  *   program needs ("run masakari-manage db sync"). A file that is no database is left untouched.
+ *   Also %MSK_ERROR_INVALID when only one of the program and the database is an observer's.
  */
 MskStore *msk_store_open(const MskStoreOptions *options, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 /** msk_store_free: @self: (nullable); no call may be under way. */
 void msk_store_free(MskStore *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskStore, msk_store_free)
+
+/** msk_store_is_observers: whether the engines of this database only observe. */
+bool msk_store_is_observers(const MskStore *self);
 
 /** msk_store_ping: whether the database answers (for a health check). Blocks. */
 bool msk_store_ping(MskStore *self, GError **error) G_GNUC_WARN_UNUSED_RESULT;

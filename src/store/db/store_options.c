@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/db/store_options.h"
 
+#include "config/observer_option.h"
+
 static const char *const old_connection[] = {"DEFAULT.sql_connection", "database.sql_connection",
                                              "sql.connection", NULL};
 
@@ -89,6 +91,7 @@ void
 msk_store_add_options(MskConfigSchema *schema)
 {
     msk_config_schema_add(schema, options, G_N_ELEMENTS(options));
+    msk_observer_add_option(schema);
 }
 
 MskStoreOptions
@@ -114,5 +117,6 @@ msk_store_options(const MskConfig *config)
         .recycle_s = msk_config_int(config, "database", "connection_recycle_time"),
         .busy_timeout_ms =
             (unsigned) msk_config_int(config, "database", "sqlite_busy_timeout") * MS_PER_S,
+        .of_observer = msk_config_observes(config),
     };
 }

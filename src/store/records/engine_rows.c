@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/db/observer_mark.h"
 #include "store/db/store_private.h"
 #include "store/records/claims.h"
 #include "store/records/record_clock.h"
@@ -13,6 +14,7 @@ typedef struct {
     const char *uuid;
     const char *host;
     int64_t lease_ms;
+    bool of_observer;
     GPtrArray *records;
 } Engine;
 
@@ -54,7 +56,9 @@ register_work(MskDb *db, void *data, GError **error)
     if (result != MSK_STORE_LOST) {
         return result;
     }
-    return db->driver->now_us(db, &now_us, error) &&
+    /* The connection of an observer that was frozen can outlast the promotion of its database. */
+    return (!engine->of_observer || msk_db_check_observer_mark(db, true, error)) &&
+                   db->driver->now_us(db, &now_us, error) &&
                    msk_db_run(
                        db,
                        "INSERT INTO masakari_c_engines (uuid, host, started_at, "
@@ -70,7 +74,10 @@ MskStoreResult
 msk_store_engine_register(MskStore *self, const char *uuid, const char *host, int64_t lease_ms,
                           GError **error)
 {
-    Engine engine = {.uuid = uuid, .host = host, .lease_ms = lease_ms};
+    Engine engine = {.uuid = uuid,
+                     .host = host,
+                     .lease_ms = lease_ms,
+                     .of_observer = msk_store_is_observers(self)};
 
     return msk_store_write(self, register_work, &engine, error);
 }

@@ -272,6 +272,10 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
 
     [MSK_EVENT_HOOK] = {"hook", "{line}", NO_TASK, 0},
     [MSK_EVENT_REMEDY] = {"remedy", "{remedy}", NO_TASK, 0},
+
+    [MSK_EVENT_OBSERVED] = {"observed", "Only observed: {summary}, as {reason}", NO_TASK, 0},
+    [MSK_EVENT_PROMOTED] = {"promoted", "{user} ended the observation; engines act from now on",
+                            NO_TASK, 0},
 };
 
 const MskEventType *

@@ -141,6 +141,10 @@ typedef enum {
     MSK_EVENT_HOOK,
     MSK_EVENT_REMEDY,
     MSK_EVENT_IMPOSSIBLE_TIME,
+
+    /* An observer. */
+    MSK_EVENT_OBSERVED,
+    MSK_EVENT_PROMOTED,
     MSK_N_EVENT_KINDS, /* keep last */
 } MskEventKind;
 

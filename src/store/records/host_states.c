@@ -333,6 +333,7 @@ read_overview(MskStore *self, MskStoreWork work, MskHostOverview *ret, GError **
     MskStoreResult result = msk_store_read(self, work, &overview, error);
 
     if (result == MSK_STORE_DONE) {
+        overview.of_observer = msk_store_is_observers(self);
         *ret = overview;
         overview = (MskHostOverview){0};
     }

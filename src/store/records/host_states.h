@@ -29,6 +29,7 @@ MskStoreResult msk_store_host_records(MskStore *self, const char *segment_uuid, 
 typedef struct {
     MskRecordTime now;
     MskWallTime wall;    /* the database's */
+    bool of_observer;    /* nothing is done about any of this */
     GPtrArray *troubled; /* MskHostRecord */
     GPtrArray *pauses;   /* MskPause */
     GPtrArray *work;     /* MskWork: what is open, the oldest first */

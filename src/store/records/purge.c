@@ -56,6 +56,7 @@ static const struct {
       {"masakari_c_storage_reports", "host_uuid"},
       {"masakari_c_device_checks", "host_uuid"},
       {"masakari_c_reboots", "host_uuid"},
+      {"masakari_c_observations", "host_uuid"},
       {"masakari_c_work", "host_uuid"},
       {"masakari_c_origins", "host_uuid"}}},
     {"vmoves",
@@ -264,6 +265,17 @@ remove_commands(MskDb *db, void *data, GError **error)
                : MSK_STORE_FAILED;
 }
 
+/* An observer has one row for each failure, so there are few of those too. */
+static MskStoreResult
+remove_observations(MskDb *db, void *data, GError **error)
+{
+    return msk_db_run(db,
+                      "DELETE FROM masakari_c_observations WHERE is_open = 0 AND noticed_at < ?",
+                      MSK_DB_ARGS(MSK_DB_I(*(const int64_t *) data)), NULL, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
 const char *
 msk_store_purged_table(size_t index)
 {
@@ -317,7 +329,8 @@ purge_all(MskStore *self, int64_t age_s, int64_t left, MskPurgePause pause, void
             }
         }
     }
-    return msk_store_write(self, remove_commands, &before_us, error) == MSK_STORE_DONE;
+    return msk_store_write(self, remove_commands, &before_us, error) == MSK_STORE_DONE &&
+           msk_store_write(self, remove_observations, &before_us, error) == MSK_STORE_DONE;
 }
 
 bool

@@ -105,6 +105,7 @@ def test_each_view_answers_as_described(site):
     ("report --instance cache", "outages?instance=cache"),
     ("events --host cmp2 --limit 7", "events?host=cmp2&limit=7&live=true"),
     ("notifications", "notifications?live=true"),
+    ("observations", "observations"),
 ])
 def test_a_command_and_its_route_give_the_same_json(site, words, target):
     printed = json.loads(run_status(site.services, *shlex.split(words), "--json").stdout)

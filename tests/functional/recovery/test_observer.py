@@ -1,0 +1,327 @@
+# SPDX-License-Identifier: Apache-2.0
+"""[DEFAULT] observe_only, with a configuration that would otherwise act in every way."""
+import contextlib
+import json
+import select
+import signal
+import socket
+import sqlite3
+
+import pytest
+
+from fakes.nova import ModelNova
+from functional.commands.test_manage_inventory import done, inventory, manage
+from kit.host import wait_until
+from kit.pacemaker.fencing import Agents, Machine, write_devices
+from kit.product.doctor import doctor
+from kit.product.forecast import run_status
+from kit.product.observer import make_observer, observations, wait_observed
+from kit.product.ops import Ops
+from kit.product.recovery_site import HOST_BACK, Site
+from kit.services import Services, free_port
+
+EX_CONFIG = 78
+NOTHING_IS_PROTECTED = "Nothing is protected by this engine: it only observes."
+
+
+class CountingNova(ModelNova):
+    """`changes` has the requests that are no GET. `masakari` is a URL for its catalog."""
+
+    def __init__(self):
+        super().__init__()
+        self.changes = []
+        self.masakari = None
+
+    def label(self, request):
+        label = super().label(request)
+        if request.method != "GET" and label != "token":
+            self.changes.append((request.method, request.target))
+        return label
+
+    def _token(self):
+        answer = super()._token()
+        catalog = answer.body["token"]["catalog"]
+        if self.masakari is not None:
+            catalog.append({"id": "m", "type": "instance-ha", "name": "masakari", "endpoints": [
+                {**one, "url": self.masakari} for one in catalog[0]["endpoints"]]})
+        return answer
+
+
+class Trial(Site):
+    """An observer with production's broker, ports, hooks, alert program and fence device for cmp1.
+    Leaving it fails if one of them, or Nova, has had more than a query."""
+
+    def __init__(self, nova, machine):
+        super().__init__(nova, duplicate_notification_detection_interval=0)
+        services = make_observer(self.services)
+        self.machine = machine
+        self.broker = socket.create_server(("127.0.0.1", 0))
+        self.taken_port = self.broker.getsockname()[1]
+        self.agents = Agents(services.dir / "agents")
+        self.trace = services.dir / "trace"
+        program = services.dir / "tasks.d" / "acts"
+        program.parent.mkdir()
+        program.write_text(f"#!/bin/sh\ncat >>{self.trace}\n")
+        program.chmod(0o755)
+        services.options["DEFAULT"] |= {
+            "transport_url": f"rabbit://guest:guest@127.0.0.1:{self.taken_port}/",
+            "masakari_api_listen_port": self.taken_port}
+        services.options["host_failure"]["shared_instance_disks"] = "true"
+        services.options |= {
+            "oslo_messaging_notifications": {
+                "driver": "messagingv2",
+                "transport_url": services.options["DEFAULT"]["transport_url"]},
+            "metrics": {"api_port": self.taken_port, "engine_port": self.taken_port},
+            "checks": {"interval": 1},
+            "alerts": {"program": program},
+            "recovery_tasks": {"directory": program.parent},
+            "taskflow_driver_recovery_flows": {
+                "host_auto_failure_recovery_tasks":
+                    "pre:['exec:acts','disable_compute_service_task'],"
+                    "main:['prepare_HA_enabled_instances_task'],post:['evacuate_instances_task']",
+                "instance_failure_recovery_tasks":
+                    "pre:['exec:acts','stop_instance_task'],main:['start_instance_task'],"
+                    "post:['confirm_instance_active_task']",
+                "process_failure_recovery_tasks":
+                    "pre:['exec:acts'],main:['disable_compute_node_task'],"
+                    "post:['confirm_compute_node_disabled_task']"},
+            "fencing": {"agents_dir": self.agents.dir, "devices_file": write_devices(
+                services.dir / "fencing.conf", {"cmp1": self.agents.device(machine)})}}
+
+    def __exit__(self, failure, *rest):
+        has_connected = bool(select.select([self.broker], [], [], 0)[0])
+        has_run = self.trace.exists()
+        verbs = set(self.agents.verbs())
+        # That is the last defense, which the engine is not to run into.
+        blocked = [line for log in (self.services.dir / "log").glob("*.log")
+                   for line in log.read_text().splitlines() if "was not sent" in line]
+        self.broker.close()
+        super().__exit__(failure, *rest)
+        if failure is None:
+            assert (self.nova.changes, has_connected, has_run, blocked) == ([], False, False, [])
+            assert verbs <= {"status", "metadata"}
+
+
+def dump(path):
+    with contextlib.closing(sqlite3.connect(path)) as database:
+        return list(database.iterdump())
+
+
+@contextlib.contextmanager
+def trial(*hosts):
+    with Machine() as machine, CountingNova() as nova, Trial(nova, machine) as site:
+        if hosts:
+            site.segment_of("auto", *hosts, name="rack1")
+        yield site, nova
+
+
+def test_a_reported_host_would_be_fenced_and_evacuated():
+    with trial("cmp1", "cmp2") as (site, nova):
+        nova.shrink_hosts()
+        nova.hosts["cmp3"].enabled = False
+        nova.boot("cmp1", "web")
+        nova.boot("cmp1", "huge", ram=4000)
+        nova.boot("cmp2", "other", ram=1024)
+        engine = site.engine()
+        nova.kill_host("cmp1", ago_s=90)
+        assert "Nothing was recovered" in site.finish(site.report())["message"]
+
+        seen = wait_observed(site.services, "fence", host="cmp1", missing=True)
+        assert "Its fence device says that it is on" in seen["reason"]
+        assert seen["noticed_at"] <= seen["decided_at"]
+        assert {one["name"]: (one["outcome"], one["target"]) for one in seen["instances"]} == {
+            "web": ("recovered", "cmp2"), "huge": ("stays", None)}
+        ops = Ops(site.rest)
+        assert ops.get("observations", host="cmp1")["observations"] == [seen]
+        assert ops.get("observations", host="cmp2")["observations"] == []
+        summary = ops.get("summary")
+        assert summary["observe_only"] and summary["protection"]["state"] == "unprotected"
+        for view in ("observations", "summary", "hosts"):
+            assert NOTHING_IS_PROTECTED in " ".join(run_status(site.services, view).stdout.split())
+        for view in ("observations", "events"):
+            assert "ould have fenced and evacuated host cmp1" in run_status(site.services,
+                                                                            view).stdout
+
+        engine.stop()
+        site.engine()
+        nova.start_host("cmp1")
+        site.post("COMPUTE_HOST", "cmp1", HOST_BACK)
+        assert wait_observed(site.services, "fence", missing=False)["back_at"] is not None
+        assert len(observations(site.services)) == 1 and site.machine.runs()
+
+
+@pytest.mark.full
+def test_dead_hosts_are_found_without_monitors():
+    with trial("cmp1", "cmp2", "cmp3") as (site, nova):
+        web = nova.boot("cmp1", "web")
+        nova.boot("cmp2", "db")
+        site.engine()
+        wait_until(lambda: "'verified'" in str(dump(site.services.dir / "observer.sqlite")), 120,
+                   "the check of the fence device", 0.5)
+        site.machine.popen.kill()
+        nova.kill_host("cmp1")
+        seen = wait_observed(site.services, "evacuate", host="cmp1")
+        assert [one["uuid"] for one in seen["instances"]] == [web]
+        assert "confirm-off" not in run_status(site.services, "summary").stdout
+        nova.kill_host("cmp2")
+        assert "no fence device" in wait_observed(site.services, "wait", host="cmp2")["reason"]
+
+
+def test_crashes_of_an_instance_and_of_nova_compute_are_only_recorded():
+    with trial("cmp1", "cmp2") as (site, nova):
+        web = nova.boot("cmp1", "web")
+        site.engine()
+        nova.crash(web)
+        site.finish(site.report("cmp1", web))
+        wait_observed(site.services, "restart", instance=web, instance_name="web")
+        site.finish(site.post("PROCESS", "cmp2", {"event": "STOPPED",
+                                                  "process_name": "nova-compute"}))
+        wait_observed(site.services, "disable", host="cmp2")
+
+
+def test_no_command_and_no_check_acts():
+    with trial("cmp1", "cmp2") as (site, nova):
+        nova.boot("cmp1", "web")
+        site.engine()
+        for line in ("host fence cmp1 --yes", "host confirm-off cmp1 --yes", "host drain cmp1",
+                     "host return cmp1", "host power-on cmp1", "reboot begin cmp1",
+                     "instance move web cmp2", "recovery pause", "recovery retry cmp1"):
+            result = manage(site.services, line)
+            assert result.returncode != 0 and "only observes" in result.stderr, line
+        for path in ("hosts/cmp1/drain", "hosts/cmp1/power-on", "recovery/pause"):
+            code, _, answer = Ops(site.rest).call("POST", path, {})
+            assert code == 409 and "only observes" in str(answer), path
+        done(site.services, "host maintenance cmp2 on")
+        assert "so this engine protects nothing" in " ".join(
+            " ".join(doctor(site.services)[1]).split())
+
+
+def test_a_reload_does_not_end_the_observation():
+    with trial("cmp1", "cmp2") as (site, nova):
+        nova.boot("cmp1", "web")
+        engine = site.engine()
+        site.services.options["DEFAULT"]["observe_only"] = "false"
+        site.services.config_file()
+        engine.signal(signal.SIGHUP)
+        engine.wait_log("observe_only was changed", "with a restart")
+        site.services.options["DEFAULT"]["observe_only"] = "true"
+        nova.kill_host("cmp1", ago_s=90)
+        site.finish(site.report())
+        wait_observed(site.services, "fence")
+
+
+# -- the database
+
+def check_refused(services, words):
+    """By each program, and without a change."""
+    path = services.options["database"]["connection"].removeprefix("sqlite:///")
+    before = dump(path)
+    for name in ("masakari-engine", "masakari-api"):
+        process = services.start(name, ready=False)
+        assert process.popen.wait(60) == EX_CONFIG and words in process.log.read_text(), name
+    for result in (manage(services, "db sync"), manage(services, "segment add rack9"),
+                   manage(services, "db purge --age_in_days 0"), run_status(services, "hosts")):
+        assert result.returncode != 0 and words in result.stderr, result
+    assert dump(path) == before
+
+
+@pytest.mark.parametrize("owner", ["ours", "python"])
+def test_an_observer_refuses_the_database_of_engines_that_act(owner):
+    with Services() as services:
+        if owner == "ours":
+            services.db_sync()
+        else:
+            services.manage("db", "sync", "8bdf5929c5a6")
+            with contextlib.closing(sqlite3.connect(services.dir / "masakari.sqlite")) as database:
+                database.execute("DROP TABLE masakari_c_migrations")
+        services.options["DEFAULT"]["observe_only"] = "true"
+        check_refused(services, "it belongs to engines that act")
+
+
+def test_engines_that_act_refuse_an_observers_database():
+    with Services() as services:
+        make_observer(services).db_sync()
+        services.db_sync()
+        del services.options["DEFAULT"]["observe_only"]
+        check_refused(services, "it is an observer's")
+
+
+@pytest.mark.full
+def test_earlier_releases_refuse_it_too(release):
+    with Services() as services:
+        make_observer(services).db_sync()
+        del services.options["DEFAULT"]["observe_only"]
+        engine = services.engine(build=release, ready=False)
+        assert engine.popen.wait(60) != 0
+
+
+def test_after_a_promotion_engines_act_but_not_on_old_evidence():
+    with CountingNova() as nova, Site(nova, duplicate_notification_detection_interval=0) as site:
+        services = site.services
+        assert "only for an observer" in manage(services, "observer promote --yes").stderr
+        services.started.pop().stop()
+        make_observer(services).db_sync()
+        api = services.api()
+        site.segment_of("auto", "cmp1", "cmp2")
+        web = nova.boot("cmp1", "web")
+        engine = site.engine()
+        nova.kill_host("cmp1", ago_s=90)
+        site.finish(site.report())
+        wait_observed(services, "evacuate")
+        assert "is running" in manage(services, "observer promote --yes").stderr
+        assert engine.stop() == 0 and api.stop() == 0
+        assert "will fence and evacuate" in manage(services, "observer promote").stderr
+        done(services, "observer promote --yes")
+        assert "it belongs to engines that act" in run_status(services, "hosts").stderr
+
+        del services.options["DEFAULT"]["observe_only"]
+        services.api()
+        site.engine()
+        assert [host["state"] for host in json.loads(
+            run_status(services, "hosts", "--json").stdout)["hosts"]] == ["in_service"] * 2
+        assert nova.changes == [] and len(observations(services)) == 1
+        site.finish(site.report())
+        assert nova.evacuations(web) == ["done"]
+
+
+# -- segments and hosts
+
+def described(services):
+    """What an import copies."""
+    segments = {one["name"]: [one[key] for key in ("recovery_method", "description", "enabled")]
+                for one in services.rest.get("/segments")["segments"]}
+    return {name: (segments[name], [
+        [one[key] for key in ("name", "type", "reserved", "on_maintenance", "control_attributes")]
+        for one in hosts.values()]) for name, hosts in inventory(services).items()}
+
+
+def test_the_segments_and_hosts_of_the_running_masakari_are_imported():
+    with trial() as (site, nova), Site(nova) as production:
+        assert "segment follow trial" in manage(site.services, "observer import").stderr
+        nova.masakari = f"http://127.0.0.1:{free_port()}/v1"
+        assert "nothing was imported" in manage(site.services, "observer import").stderr
+        nova.masakari = f"http://127.0.0.1:{production.services.port}/v1"
+        production.segment_of("reserved_host", "cmp1", "cmp2", reserved=["cmp3"], name="rack1")
+        production.segment_of("auto", name="rack2")
+        site.segment_of("auto", "cmp2", name="own")
+        assert "only for an observer" in manage(production.services, "observer import").stderr
+
+        assert "the 2 segments and 3 hosts" in done(site.services, "observer import")
+        own = {"own": (["auto", None, True], [])}
+        assert described(site.services) == described(production.services) | own
+        assert json.loads(done(site.services, "observer import --json"))["result"] == "unchanged"
+
+        for line in ("segment update rack2 --disable --description spare", "host remove cmp3",
+                     "host maintenance cmp1 on", "host remove cmp2",
+                     "host add cmp2 --segment rack2"):
+            done(production.services, line)
+        done(site.services, "observer import")
+        assert described(site.services) == described(production.services) | own
+
+
+def test_an_observers_segment_follows_nova():
+    with trial() as (site, _):
+        done(site.services, "segment add trial")
+        done(site.services, "segment follow trial --all-hosts")
+        site.engine()
+        wait_until(lambda: len(inventory(site.services)["trial"]) == 3, 60, "the hosts", 0.3)
