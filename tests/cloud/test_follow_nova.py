@@ -9,7 +9,8 @@ from kit.product.recovery_site import cloud_site
 def test_hosts_join_from_an_aggregate_and_from_the_default_zone(cloud):
     nova = cloud.nova
     first, second = sorted(nova.hosts)[:2]
-    number = nova.call("POST", "/os-aggregates", {"aggregate": {"name": "Zoë's"}})["aggregate"]["id"]
+    number = nova.call("POST", "/os-aggregates", {"aggregate": {
+        "name": "Zoë's"}})["aggregate"]["id"]
 
     def change(action, host, **more):
         nova.call("POST", f"/os-aggregates/{number}/action", {action: {"host": host}}, **more)

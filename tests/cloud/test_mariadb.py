@@ -17,7 +17,7 @@ from kit.services import Services
 STORE_TESTS = ["db", "list_query", "segment_rows", "host_rows", "notification_rows", "engine_rows",
                "claim_rows", "progress_rows", "queue_rows", "vmove_rows", "reserved_hosts",
                "placements", "purge", "store", "store_lost_answer", "event", "host_states",
-               "requests",
+               "requests", "segment_sources",
                "instance_records", "pauses", "upgrade", "evidence", "record_clock",
                "storage_reports", "monitors", "findings", "messages", "device_checks"]
 # MySQL has no clusters of Galera, whose nodes a connection could wait for.

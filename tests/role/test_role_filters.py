@@ -52,6 +52,9 @@ def finding(**keys):
     ([finding(name="host_in_no_segment", host="d", lapse=None),
       finding(name="host_in_no_segment", host="e", lapse=None, acknowledged={"user": "alice"})], [],
      [f"d: {PROTECTION['NO_SEGMENT']}"]),
+    ([finding(name="host_claimed_twice", host="d", lapse=None),
+      finding(name="host_claimed_twice", host="a", segment="one", lapse=None)], [],
+     [f"d: {PROTECTION['NO_SEGMENT']}"]),
     ([], ["B.example.org"], [f"b: {PROTECTION['MUTE']}"]),
 ])
 def test_a_finding_with_a_lapse_names_the_hosts_that_it_concerns(findings, mute, expected):

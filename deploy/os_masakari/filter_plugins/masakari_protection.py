@@ -86,7 +86,8 @@ def unprotected(expected: Iterable[str], hosts: Result, doctor: Result,
     lapses, mute_names = list(filter(_breaks_protection, findings)), set(map(_short, mute))
     in_segments = {_short(host["name"]) for host in known}
     outside = {_short(one["host"]): one["host"] for one in findings
-               if one.get("name") == "host_in_no_segment" and not one["acknowledged"]}
+               if one.get("name") in ("host_in_no_segment", "host_claimed_twice")
+               and not one["segment"] and not one["acknowledged"]}
     outside.update({_short(name): name for name in expected if _short(name) not in in_segments})
     found = {NO_SEGMENT: set(outside.values())} if outside else {}
     for host in known:
