@@ -37,7 +37,7 @@ OPERATOR_S = 45  # longer than Galera's own time-outs
 NOT_IN_IMAGE = ["libvirt-daemon-lock", "libvirt-daemon-plugin-lockd", "fence-agents-ipmilan",
                 "ipmitool"]
 DOCTOR = "runuser -u masakari -- masakari-status doctor; masakari-status doctor --only host"
-FILES = "find /etc /var/lib/dpkg/status /var/cache/masakari-c -type f | xargs cksum"
+FILES = "find /etc /var/lib/dpkg/status /var/cache/masakari-c -type f -exec cksum {} + | sort"
 
 # The image has the packages, but has not started them as their installation does. Containers have
 # no cgroups for guests and share a hardware UUID, and the storage does not look like NFS.
