@@ -45,7 +45,7 @@ typedef enum {
     MSK_POWER_SUSPENDED = 7,
 } MskPowerState;
 
-/* What a server's flavor asks of a host, besides memory, processors and disk. */
+/* What a server's flavor and image ask of a host, besides memory, processors and disk. */
 typedef struct {
     bool vtpm;
     bool owners_secret;    /* of that vTPM: each start reads it with the token of who asks for it */

@@ -123,24 +123,38 @@ has_any_prefix(const char *key, const char *const *prefixes)
     return false;
 }
 
-/* Source: Nova's "Extra Specs" reference. The same can be asked for by properties of the image,
- * which Nova does not show. */
+/* Returns: (nullable) the flavor's hw:@name, or else the image's hw_@name. Nova creates no server
+ * for which the two conflict. */
+static const char *
+hardware_of(const Json *extra_specs, const Json *image_properties, const char *name)
+{
+    char key[32];
+
+    (void) g_snprintf(key, sizeof key, "hw:%s", name); /* the names are ours */
+    const char *value = text_of(extra_specs, key);
+
+    key[2] = '_';
+    return value != NULL ? value : text_of(image_properties, key);
+}
+
+/* Source: Nova's "Extra Specs" reference, and Glance's "Useful image properties".
+ * @image: (nullable) its properties. Nova shows none for a server that boots from a volume. */
 static MskServerDemands
-demands_of(Json *extra_specs)
+demands_of(Json *extra_specs, Json *image)
 {
     static const char *const passthrough[] = {"pci_passthrough:alias", "accel:device_profile",
                                               "resources:VGPU", NULL};
     static const char *const numa[] = {"hw:numa_", "hw:cpu_dedicated_mask", "resources:PCPU", NULL};
     static const char *const filters[] = {"trait", "resources",
                                           "capabilities:", "aggregate_instance_extra_specs:", NULL};
-    const char *cpu_policy = text_of(extra_specs, "hw:cpu_policy");
-    const char *page_size = text_of(extra_specs, "hw:mem_page_size");
-    const char *security = text_of(extra_specs, "hw:tpm_secret_security");
-    bool has_vtpm = text_of(extra_specs, "hw:tpm_version") != NULL;
+    const char *cpu_policy = hardware_of(extra_specs, image, "cpu_policy");
+    const char *page_size = hardware_of(extra_specs, image, "mem_page_size");
+    const char *security = hardware_of(extra_specs, image, "tpm_secret_security");
+    bool has_vtpm = hardware_of(extra_specs, image, "tpm_version") != NULL;
     MskServerDemands demands = {
         .vtpm = has_vtpm,
         .owners_secret = has_vtpm && (security == NULL || strcmp(security, "user") == 0),
-        .encrypted_memory = msk_is_true(text_of(extra_specs, "hw:mem_encryption")),
+        .encrypted_memory = msk_is_true(hardware_of(extra_specs, image, "mem_encryption")),
         .numa = page_size != NULL || (cpu_policy != NULL && strcmp(cpu_policy, "shared") != 0),
     };
     const char *key = NULL;
@@ -151,6 +165,11 @@ demands_of(Json *extra_specs)
         demands.passthrough = demands.passthrough || has_any_prefix(key, passthrough);
         demands.numa = demands.numa || has_any_prefix(key, numa);
         demands.filters = demands.filters || has_any_prefix(key, filters);
+    }
+    json_object_foreach(image, key, value)
+    {
+        demands.numa = demands.numa || g_str_has_prefix(key, "hw_numa_");
+        demands.filters = demands.filters || g_str_has_prefix(key, "trait:");
     }
     return demands;
 }
@@ -186,7 +205,8 @@ server_from(const Json *object)
     self->has_ephemeral_disk = count_of(flavor, "ephemeral") > 0;
     self->project = g_strdup(text_of(object, "tenant_id"));
     self->flavor = g_strdup(text_of(flavor, "original_name"));
-    self->demands = demands_of(json_object_get(flavor, "extra_specs"));
+    self->demands = demands_of(json_object_get(flavor, "extra_specs"),
+                               json_object_get(json_object_get(object, "image"), "properties"));
     self->is_pin_known = json_object_get(object, "pinned_availability_zone") != NULL;
     self->pinned_zone = g_strdup(text_of(object, "pinned_availability_zone"));
     add_metadata(self->metadata, json_object_get(object, "metadata"));

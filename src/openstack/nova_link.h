@@ -30,6 +30,7 @@ typedef struct MskNovaLink MskNovaLink;
 #define MSK_NOVA_EVENT_DETAILS 84 /* an event of an action tells why it has failed */
 #define MSK_NOVA_PINNED_ZONE   96 /* a server tells whether it is bound to its availability zone */
 #define MSK_NOVA_SHARES        97 /* a server can have Manila shares */
+#define MSK_NOVA_IMAGE_DEMANDS 98 /* a server tells the properties of its image */
 
 /** msk_nova_link_add_options: those below [DEFAULT] and [nova]. */
 void msk_nova_link_add_options(MskConfigSchema *schema);

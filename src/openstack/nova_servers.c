@@ -97,7 +97,9 @@ list_server_pages(MskCompute *compute, MskComputeCall *call, MskNovaRequest requ
     if (!msk_nova_link_minor(msk_nova_link_of(compute), call, &minor, error)) {
         return false;
     }
-    request.minor = minor >= MSK_NOVA_PINNED_ZONE ? MSK_NOVA_PINNED_ZONE : MSK_NOVA_FLOOR;
+    request.minor = minor >= MSK_NOVA_IMAGE_DEMANDS ? MSK_NOVA_IMAGE_DEMANDS
+                    : minor >= MSK_NOVA_PINNED_ZONE ? MSK_NOVA_PINNED_ZONE
+                                                    : MSK_NOVA_FLOOR;
     if (msk_nova_api_list_pages(compute, call, request, msk_nova_parse_servers, into,
                                 ret_cell_answered, &reason)) {
         return true;

@@ -283,21 +283,30 @@ test_demands(void)
     static const struct {
         const char *key, *value;
         MskServerDemands demands;
+        bool is_by_image;
     } rows[] = {
-        {"hw:cpu_policy", "shared", {0}},
-        {"hw:tpm_model", "tpm-crb", {0}},
-        {"hw:tpm_version", "2.0", {.vtpm = true, .owners_secret = true}},
-        {"hw:cpu_policy", "dedicated", {.numa = true}},
-        {"hw:mem_page_size", "large", {.numa = true}},
-        {"pci_passthrough:alias", "gpu:1", {.passthrough = true}},
-        {"trait:CUSTOM_FAST", "required", {.filters = true}},
+        {"hw:cpu_policy", "shared", {0}, false},
+        {"hw:tpm_model", "tpm-crb", {0}, false},
+        {"hw:tpm_version", "2.0", {.vtpm = true, .owners_secret = true}, false},
+        {"hw:cpu_policy", "dedicated", {.numa = true}, false},
+        {"hw:mem_page_size", "large", {.numa = true}, false},
+        {"hw:mem_encryption", "True", {.encrypted_memory = true}, false},
+        {"pci_passthrough:alias", "gpu:1", {.passthrough = true}, false},
+        {"trait:CUSTOM_FAST", "required", {.filters = true}, false},
+        {"hw_disk_bus", "virtio", {0}, true},
+        {"hw_mem_encryption", "false", {0}, true},
+        {"hw_mem_encryption", "true", {.encrypted_memory = true}, true},
+        {"hw_tpm_version", "2.0", {.vtpm = true, .owners_secret = true}, true},
+        {"hw_numa_nodes", "2", {.numa = true}, true},
+        {"trait:CUSTOM_FAST", "required", {.filters = true}, true},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
-        g_autofree char *body =
-            g_strdup_printf("{\"server\": {\"id\": \"u1\", \"OS-EXT-SRV-ATTR:host\": null, "
-                            "\"flavor\": {\"extra_specs\": {\"%s\": \"%s\"}}}}",
-                            rows[i].key, rows[i].value);
+        g_autofree char *body = g_strdup_printf(
+            "{\"server\": {\"id\": \"u1\", \"OS-EXT-SRV-ATTR:host\": null, "
+            "%s: {\"%s\": \"%s\"}}}}",
+            rows[i].is_by_image ? "\"image\": {\"properties\"" : "\"flavor\": {\"extra_specs\"",
+            rows[i].key, rows[i].value);
         g_autoptr(MskServer) server = msk_nova_parse_server(body, strlen(body), NULL);
 
         g_test_message("%s", body);

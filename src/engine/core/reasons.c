@@ -107,8 +107,7 @@ static const MskReasonType types[MSK_N_REASONS] = {
          "it needs NUMA nodes, pinned CPUs or huge pages, which the forecast does not place", NULL},
     [MSK_REASON_FILTERS] =
         {"scheduler_filters", MSK_CAUSE_UNKNOWN,
-         "its flavor asks for traits, aggregates or resources that only Nova's scheduler checks",
-         NULL},
+         "it asks for traits, aggregates or resources that only Nova's scheduler checks", NULL},
     [MSK_REASON_AFFINITY] = {"affinity", MSK_CAUSE_INSTANCE,
                              "its affinity group ties it to the failed host",
                              "create it in a group with the policy soft-affinity, or exclude it"},
