@@ -2,6 +2,8 @@
 #include "engine/planned/work_targets.h"
 
 #include "base/error.h"
+#include "base/host_name.h"
+#include "base/text.h"
 #include "engine/core/host_backend.h"
 #include "engine/plan/steering.h"
 #include "engine/planned/step_method.h"
@@ -40,6 +42,7 @@ describe_closed(const MskTarget *host)
            : host->is_draining                      ? "is being drained"
            : host->lacks_storage                    ? "does not reach its storage"
            : host->is_disabled                      ? "is disabled in Nova"
+           : host->uuid == NULL                     ? "is down in Nova"
            : host->is_in_service && !host->is_reachable
                ? "does not answer, or is in another segment"
                : "is not fully in service";
@@ -298,6 +301,32 @@ msk_find_targets(const MskRecoveryContext *context, MskSurvey *survey, GPtrArray
     }
     run_round(&self, NULL, false);
     return true;
+}
+
+char *
+msk_find_compute_host(const MskRecoveryContext *context, const char *typed, GError **error)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_HOSTS);
+    MskHostNameSearch search = {.wanted = typed};
+
+    if (!msk_survey_read(survey, context, error)) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
+
+        msk_host_name_search_offer(&search, host->name, host);
+    }
+    if (msk_host_name_search_result(&search) != NULL) {
+        return g_strdup(search.name);
+    }
+    g_autofree char *name = msk_printable(typed);
+
+    g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                "Nova has %s '%s'; nothing was changed. Give the name that 'openstack compute "
+                "service list' shows",
+                search.is_ambiguous ? "several compute hosts named" : "no compute host", name);
+    return NULL;
 }
 
 bool

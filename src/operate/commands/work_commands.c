@@ -12,6 +12,7 @@
 #include "engine/failure/host_fencing.h"
 #include "engine/planned/work_commands.h"
 #include "engine/planned/work_plan.h"
+#include "engine/planned/work_targets.h"
 #include "store/records/host_states.h"
 #include "store/records/kvm_hosts.h"
 
@@ -135,26 +136,47 @@ order_for_host(MskOperation *op, const MskOperator *who, MskWorkKind kind, const
 
 /* @target: (inout) (nullable) a name or UUID as it was typed, which becomes the host's name. */
 static bool
-resolve_target(const MskOperation *op, const MskWork *drain, char **target, GError **error)
+resolve_target(const MskOperation *op, const MskOperator *who, const MskWork *drain, char **target,
+               GError **error)
 {
     if (*target == NULL) {
         return true;
     }
-    g_autoptr(MskHost) host = msk_find_host(op->store, *target, error);
+    g_autofree char *typed = g_steal_pointer(target);
+    g_autoptr(GError) unknown = NULL;
+    g_autoptr(MskHost) host = msk_find_host(op->store, typed, &unknown);
 
-    if (host == NULL) {
-        return false;
+    if (host != NULL) {
+        *target = g_strdup(host->name);
+    } else if (who->context->host_backend->chooses_targets &&
+               g_error_matches(unknown, MSK_UNKNOWN_NAME, MSK_NAME_FITS_NONE)) {
+        *target = msk_find_compute_host(who->context, typed, error);
+    } else {
+        g_propagate_error(error, g_steal_pointer(&unknown));
     }
-    if (g_str_equal(host->uuid, drain->host_uuid)) {
+    if (g_strcmp0(*target, drain->host) == 0) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "host %s cannot be the target of its own drain; nothing was changed. Name "
                     "another host, or none",
-                    host->name);
+                    drain->host);
         return false;
     }
-    g_free(*target);
-    *target = g_strdup(host->name);
-    return true;
+    return *target != NULL;
+}
+
+static bool
+resolve_targets(const MskOperation *op, const MskOperator *who, MskWork *drain, GError **error)
+{
+    const GPtrArray *choices = drain->choices.instances;
+
+    for (unsigned i = 0; choices != NULL && i < choices->len; i++) {
+        MskInstanceChoice *choice = g_ptr_array_index(choices, i);
+
+        if (!resolve_target(op, who, drain, &choice->target, error)) {
+            return false;
+        }
+    }
+    return resolve_target(op, who, drain, &drain->choices.target, error);
 }
 
 static bool
@@ -174,14 +196,7 @@ read_choices(const MskOperation *op, MskWork *drain, GError **error)
     }
     choices->moves_stopped = msk_operation_flag(op, "move_stopped");
     choices->target = g_strdup(msk_operation_text(op, "target", NULL));
-    for (unsigned i = 0; choices->instances != NULL && i < choices->instances->len; i++) {
-        MskInstanceChoice *choice = g_ptr_array_index(choices->instances, i);
-
-        if (!resolve_target(op, drain, &choice->target, error)) {
-            return false;
-        }
-    }
-    return resolve_target(op, drain, &choices->target, error);
+    return true;
 }
 
 bool
@@ -192,7 +207,8 @@ msk_operate_host_drain(MskOperation *op, GError **error)
     g_autoptr(MskWork) wanted = status != NULL ? new_work(op, MSK_WORK_DRAIN, status->host) : NULL;
 
     return wanted != NULL && read_choices(op, wanted, error) &&
-           msk_operation_open_backend(op, &who, error) && order(op, &who, wanted, error);
+           msk_operation_open_backend(op, &who, error) &&
+           resolve_targets(op, &who, wanted, error) && order(op, &who, wanted, error);
 }
 
 /* @ret: (out) whether a drain has stopped instances of the host that nothing has started since. */

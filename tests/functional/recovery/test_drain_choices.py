@@ -49,6 +49,20 @@ def test_a_mixed_host_is_emptied_and_comes_back():
         assert state_of(nova, servers["off"]) == ("stopped", "cmp1")
 
 
+def test_the_plan_sees_the_image_and_a_target_outside_the_segments():
+    with ModelNova() as nova, living_site(nova) as site:
+        nova.minor = 100
+        server = nova.boot("cmp1", "sev", has_image=True,
+                           image_properties={"hw_mem_encryption": "true"})
+        site.engine()
+        assert "sev: cannot move: Nova live-migrates no" in refusal(site, "host drain cmp1")
+        assert "no segment has a host" in refusal(site, "host drain cmp3")
+        done(site.services, "host drain cmp1 --unmovable cold --target CMP3")
+        assert state_of(nova, server) == ("active", "cmp3")
+        done(site.services, "host return cmp1 --move-back")
+        assert state_of(nova, server) == ("active", "cmp1")
+
+
 def test_what_cannot_work_is_refused_before_anything_moves():
     with ModelNova() as nova, living_site(nova) as site:
         for name in "web", "twin", "twin":
@@ -58,7 +72,7 @@ def test_what_cannot_work_is_refused_before_anything_moves():
         done(site.services, "host add cmp3")
         done(site.services, "host maintenance cmp2 on")
         for options, text in (
-                ("--target cmp9", "no segment has a host"),
+                ("--target cmp9", "Nova has no compute host 'cmp9'"),
                 ("--target cmp1", "target of its own drain"),
                 ("--target cmp2 --stop-unmovable", "the target cmp2 is on maintenance"),
                 ("--target cmp3", "cmp3 has no room for it"),
