@@ -165,6 +165,11 @@ send_spool(void *data)
         while (!can_post(report->host)) {
             sim_sleep(SECOND);
         }
+        if (report->awaits_number && report->server->life == report->life &&
+            sim_runs_on(report->server, report->host)) {
+            sim_monitor_catch_up();
+            report->run = sim_present_run(report->server, report->host);
+        }
         bool is_refused = post(report, NULL) != MSK_STORE_DONE;
 
         (void) g_queue_pop_head(spool);

@@ -13,6 +13,7 @@ typedef struct {
     const char *detail; /* (static) */
     int64_t run;        /* not of a hang, as the guest monitor knows only the ID of the domain */
     int domain_id;
+    bool awaits_number; /* its monitor is dead, and may not have numbered that process yet */
     bool is_found_late; /* so the notification says when that process had started */
     int64_t started_us;
     int64_t happened_us; /* on sim_now_us() */

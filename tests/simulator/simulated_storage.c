@@ -13,8 +13,9 @@
 static void
 report(SimServer *server, const SimHost *host, const char *detail)
 {
-    sim_spool_report(
-        (SimReport){server, host, "IO_ERROR", detail, .run = sim_present_run(server, host)});
+    sim_spool_report((SimReport){server, host, "IO_ERROR", detail,
+                                 .run = sim_present_run(server, host),
+                                 .awaits_number = host->monitor_dead});
 }
 
 void
