@@ -177,6 +177,9 @@ msk_nova_move_find_wish(MskNovaMove *self)
         set_wish(row, MSK_WISH_STOPPED,
                  facts.wish == MSK_WISH_RUNNING && record->is_given_up ? MSK_OFF_GIVEN_UP
                                                                        : MSK_OFF_ON_PURPOSE);
+        /* Nova would start it on its new host, so it stays where it is. */
+        self->is_given_up |= row->off_cause == MSK_OFF_GIVEN_UP &&
+                             server->vm_state == MSK_VM_ACTIVE && server->task_state == NULL;
         break;
     case MSK_SHOULD_UNDECIDED:
         set_wish(row, MSK_WISH_STOPPED, MSK_OFF_UNDECIDED);
