@@ -88,6 +88,20 @@ msk_compute_list_migrations(MskCompute *self, MskComputeCall *call, const char *
 }
 
 GPtrArray *
+msk_compute_list_changed_live_migrations(MskCompute *self, MskComputeCall *call, int64_t since_us,
+                                         GError **error)
+{
+    MskDriverCall work = {0};
+    GPtrArray *result = NULL;
+
+    if (msk_driver_call_begin(&work, self, call, "list_changed_live_migrations")) {
+        result =
+            client_of(self)->list_changed_live_migrations(self, work.call, since_us, &work.reason);
+    }
+    return msk_driver_call_end(&work, result != NULL, error) ? result : NULL;
+}
+
+GPtrArray *
 msk_compute_list_actions(MskCompute *self, MskComputeCall *call, const char *uuid, GError **error)
 {
     MskDriverCall work = {0};

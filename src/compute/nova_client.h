@@ -9,7 +9,7 @@
  * whose database is unreachable, and still returns 200. So when a host's list of servers or
  * evacuations is empty, the driver checks that the host's cell responds, and a service is NOT_FOUND
  * only when all cells, or the host's cell, have responded. The exceptions are
- * msk_compute_list_changed_evacuations() and msk_compute_list_services().
+ * msk_compute_list_changed_*() and msk_compute_list_services().
  *
  * Source: api-ref of the Compute API 2.53 to 2.93.
  */
@@ -30,6 +30,8 @@ typedef struct MskNovaClient {
                                   GError **error);
     GPtrArray *(*list_changed_evacuations)(MskCompute *self, MskComputeCall *call, int64_t since_us,
                                            GError **error);
+    GPtrArray *(*list_changed_live_migrations)(MskCompute *self, MskComputeCall *call,
+                                               int64_t since_us, GError **error);
     GPtrArray *(*list_actions)(MskCompute *self, MskComputeCall *call, const char *uuid,
                                GError **error);
     bool (*is_running)(MskCompute *self, MskComputeCall *call, const char *uuid, bool *ret,
@@ -134,6 +136,10 @@ GPtrArray *msk_compute_list_migrations(MskCompute *self, MskComputeCall *call,
  */
 GPtrArray *msk_compute_list_changed_evacuations(MskCompute *self, MskComputeCall *call,
                                                 int64_t since_us, GError **error);
+
+/** msk_compute_list_changed_live_migrations: the same for live migrations. */
+GPtrArray *msk_compute_list_changed_live_migrations(MskCompute *self, MskComputeCall *call,
+                                                    int64_t since_us, GError **error);
 
 /** msk_compute_list_actions: Returns: (transfer full) (element-type MskServerAction) the instance
  * actions of a server, newest first; also of a deleted server. */

@@ -60,6 +60,8 @@ GPtrArray *msk_nova_api_list_migrations(MskCompute *compute, MskComputeCall *cal
                                         const char *source_host, GError **error);
 GPtrArray *msk_nova_api_list_changed_evacuations(MskCompute *compute, MskComputeCall *call,
                                                  int64_t since_us, GError **error);
+GPtrArray *msk_nova_api_list_changed_live_migrations(MskCompute *compute, MskComputeCall *call,
+                                                     int64_t since_us, GError **error);
 bool msk_nova_api_find_live_migration(MskCompute *compute, MskComputeCall *call, const char *uuid,
                                       char **ret_target, GError **error);
 GPtrArray *msk_nova_api_list_live_migrations(MskCompute *compute, MskComputeCall *call,

@@ -24,6 +24,7 @@ msk_nova_compute_new(MskConfig *config, GError **error)
         .list_actions = msk_nova_api_list_actions,
         .is_running = msk_nova_api_is_running,
         .find_live_migration = msk_nova_api_find_live_migration,
+        .list_changed_live_migrations = msk_nova_api_list_changed_live_migrations,
         .list_live_migrations = msk_nova_api_list_live_migrations,
         .get_progress = msk_nova_api_get_progress,
         .get_failure = msk_nova_api_get_failure,

@@ -131,10 +131,11 @@ msk_nova_api_list_migrations(MskCompute *compute, MskComputeCall *call, const ch
     return g_steal_pointer(&migrations);
 }
 
-/* Before microversion 2.59 Nova cannot leave out those that have not changed. */
-GPtrArray *
-msk_nova_api_list_changed_evacuations(MskCompute *compute, MskComputeCall *call, int64_t since_us,
-                                      GError **error)
+/* Before microversion 2.59 Nova cannot leave out those that have not changed.
+ * @type: Nova's migration_type. @plural: its name in messages. */
+static GPtrArray *
+list_changed(MskCompute *compute, MskComputeCall *call, const char *type, const char *plural,
+             int64_t since_us, GError **error)
 {
     g_autoptr(GPtrArray) migrations =
         g_ptr_array_new_with_free_func((GDestroyNotify) msk_migration_free);
@@ -143,14 +144,14 @@ msk_nova_api_list_changed_evacuations(MskCompute *compute, MskComputeCall *call,
                             ? CLOCK_MARGIN_US
                             : UNKNOWN_CLOCK_MARGIN_US;
     g_autofree char *since = url_time(MAX(since_us + ahead_us - margin_us, 0));
-    g_autofree char *what = g_strdup_printf("list the evacuations that changed since %s", since);
+    g_autofree char *what = g_strdup_printf("list the %s that changed since %s", plural, since);
     unsigned minor = 0;
 
     if (!msk_nova_link_minor(msk_nova_link_of(compute), call, &minor, error)) {
         return NULL;
     }
     bool by_time = minor >= MSK_NOVA_MIGRATIONS;
-    g_autofree char *path = g_strdup_printf("/os-migrations?migration_type=evacuation%s%s",
+    g_autofree char *path = g_strdup_printf("/os-migrations?migration_type=%s%s%s", type,
                                             by_time ? "&changes-since=" : "", by_time ? since : "");
 
     if (!msk_nova_api_list_pages(
@@ -163,6 +164,20 @@ msk_nova_api_list_changed_evacuations(MskCompute *compute, MskComputeCall *call,
     }
     g_ptr_array_sort(migrations, newest_first);
     return g_steal_pointer(&migrations);
+}
+
+GPtrArray *
+msk_nova_api_list_changed_evacuations(MskCompute *compute, MskComputeCall *call, int64_t since_us,
+                                      GError **error)
+{
+    return list_changed(compute, call, "evacuation", "evacuations", since_us, error);
+}
+
+GPtrArray *
+msk_nova_api_list_changed_live_migrations(MskCompute *compute, MskComputeCall *call,
+                                          int64_t since_us, GError **error)
+{
+    return list_changed(compute, call, "live-migration", "live migrations", since_us, error);
 }
 
 bool

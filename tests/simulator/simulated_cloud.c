@@ -226,6 +226,7 @@ set_state(SimServer *server, MskVmState vm_state)
     server->vm_state = vm_state;
     server->task_state = NULL;
     server->is_off = vm_state == MSK_VM_STOPPED;
+    server->has_no_state = server->has_no_state && vm_state != MSK_VM_STOPPED;
     check_copies(server);
 }
 
@@ -270,7 +271,7 @@ notice_death(void *data)
     } while ((server->host->compute_dead || server->host->libvirtd_down) && !is_replaced(job));
     if (is_replaced(job) || server->copies != 0 || !can_work(server->host) ||
         server->task_state != NULL || server->vm_state == MSK_VM_DELETED ||
-        server->vm_state == MSK_VM_STOPPED) {
+        server->vm_state == MSK_VM_STOPPED || server->has_no_state) {
         return;
     }
     if (server->vm_state != MSK_VM_ACTIVE) {
@@ -357,6 +358,7 @@ static void
 spawn(SimServer *server, SimHost *host)
 {
     server->life++;
+    server->has_no_state = false;
     server->booted_us = sim_now_us();
     server->hangs = false;
     server->paused_by_storage = false;
@@ -1286,6 +1288,7 @@ describe(SimServer *server)
     self->vm_state = server->vm_state;
     self->task_state = g_strdup(server->task_state);
     self->power_state = server->is_off              ? MSK_POWER_OFF
+                        : server->has_no_state      ? MSK_POWER_UNKNOWN
                         : server->paused_by_storage ? MSK_POWER_PAUSED
                                                     : MSK_POWER_RUNNING;
     self->updated_us = MAX(MAX(last->start_us, last->done_us), server->saved_us);
@@ -1727,6 +1730,39 @@ find_live_migration(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall
 }
 
 /* Only the last one is kept. */
+static MskMigration *
+copy_live_migration(const SimServer *server)
+{
+    MskMigration *copy = copy_migration(&server->live_migration);
+
+    g_free(copy->instance_uuid);
+    copy->instance_uuid = g_strdup(server->uuid);
+    return copy;
+}
+
+static GPtrArray *
+list_changed_live_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
+                             int64_t since_us, GError **error)
+{
+    int64_t ahead_us = nova.clock_us - sim_machine()->clock_us;
+    SimFault fault;
+
+    if (!begin_read("list changed live migrations", &fault, error) || !end_list(fault, error)) {
+        return NULL;
+    }
+    GPtrArray *answer = g_ptr_array_new_with_free_func(free_migration);
+
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+
+        if (server->live_migration.status != NULL && !sim_is_silent(server->host) &&
+            server->live_migration.updated_us >= since_us + ahead_us - CLOCKS_US) {
+            g_ptr_array_add(answer, copy_live_migration(server));
+        }
+    }
+    return answer;
+}
+
 static GPtrArray *
 list_live_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
                      const char *uuid, GError **error)
@@ -1744,11 +1780,7 @@ list_live_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCal
                                       : server->migrating_to != NULL || server->arriving_on != NULL;
 
         if (is_wanted && server->live_migration.status != NULL) {
-            MskMigration *copy = copy_migration(&server->live_migration);
-
-            g_free(copy->instance_uuid);
-            copy->instance_uuid = g_strdup(server->uuid);
-            g_ptr_array_add(answer, copy);
+            g_ptr_array_add(answer, copy_live_migration(server));
         }
     }
     return answer;
@@ -1949,6 +1981,7 @@ sim_compute_new(void)
         .list_servers = list_servers,
         .list_migrations = list_migrations,
         .list_changed_evacuations = list_changed_evacuations,
+        .list_changed_live_migrations = list_changed_live_migrations,
         .list_actions = list_actions,
         .is_running = is_running,
         .find_live_migration = find_live_migration,
@@ -2265,6 +2298,7 @@ migrate_later(void *data)
             server->copies == 0 ? ", and runs nowhere" : "");
     sim_move_process(server, server->host, job->target);
     server->host = job->target;
+    server->has_no_state = server->copies == 0;
     end_task(server, server->copies == 0 && cloud.migration_errs ? MSK_VM_ERROR : MSK_VM_ACTIVE);
     if (cloud.loses_arrivals) { /* the source waits for its target's answer in vain */
         server->arriving_on = job->target;

@@ -138,6 +138,7 @@ typedef struct {
     MskVmState vm_state;
     const char *task_state; /* (static) (nullable) */
     bool is_off;            /* its power state */
+    bool has_no_state;      /* that is NOSTATE, which Nova ignores: its host has no domain for it */
     bool locked;
     bool locked_by_engine;
     GPtrArray *actions; /* MskServerAction, the last one first */

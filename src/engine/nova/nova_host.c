@@ -3,6 +3,7 @@
 
 #include "compute/nova_client.h"
 #include "engine/nova/compute_service.h"
+#include "engine/nova/empty_migration.h"
 #include "engine/nova/held_moves.h"
 #include "engine/nova/late_target.h"
 #include "engine/nova/nova_move.h"
@@ -19,6 +20,7 @@ open_state(MskCompute *compute)
     MskNovaState *self = g_new0(MskNovaState, 1);
 
     g_mutex_init(&self->lock);
+    self->opened_us = msk_now_us();
     self->heartbeats = msk_heartbeats_new();
     self->poller = msk_server_poller_new(compute);
     return self;
@@ -58,6 +60,7 @@ start_jobs(const MskRecoveryContext *context, MskJobs *jobs)
     }
     msk_nova_remember_hypervisors(context, jobs);
     msk_nova_watch_late_targets(context, jobs);
+    msk_nova_watch_empty_migrations(context, jobs);
 }
 
 static MskLife
