@@ -3,6 +3,7 @@
 
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/instance_actions.h"
+#include "engine/settings/time_limits.h"
 
 static MskOwnStop
 own_stop_of(const MskNovaSources *from)
@@ -78,6 +79,18 @@ find_last_start(const MskNovaSources *from)
     return NULL;
 }
 
+/* After a stop that Nova has failed, the guest usually goes on running. But if the instance went
+ * down at that time, its owner has got what they asked for. */
+static bool
+was_stop_in_vain(const MskNovaSources *from, const MskServerAction *stop)
+{
+    const MskInstanceRecord *record = from->record;
+
+    return stop->failed && (record == NULL || record->state == MSK_AT_REST ||
+                            msk_to_wall(record->reported_at, record->ahead_us).wall_us >
+                                msk_action_time_us(stop) + MSK_CLOCK_SKEW_US);
+}
+
 /* @last_start: (nullable) */
 static MskWish
 find_wish(const MskNovaSources *from, const MskServerAction *last_start)
@@ -96,8 +109,7 @@ find_wish(const MskNovaSources *from, const MskServerAction *last_start)
         if (msk_action_does(action, MSK_ACTION_DELETES)) {
             return MSK_WISH_DELETED;
         }
-        /* After a stop that Nova has failed, the guest has gone on running. */
-        if (msk_action_does(action, MSK_ACTION_STOPS) && !action->failed) {
+        if (msk_action_does(action, MSK_ACTION_STOPS) && !was_stop_in_vain(from, action)) {
             return MSK_WISH_STOPPED;
         }
         if (msk_action_does(action, MSK_ACTION_STARTS) ||

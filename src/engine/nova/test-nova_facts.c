@@ -35,6 +35,7 @@ typedef struct {
     MskVmState vm_state;
     MskStoredWish stored;
     MskOwnStop own_stop; /* with one, the instance is down */
+    int64_t down_at_s;   /* when its failure was noted; 0: it has none */
     MskWish moved_as;    /* by a move that has begun */
 } Given;
 
@@ -49,7 +50,9 @@ find(const Given *given)
     g_autoptr(GPtrArray) actions = actions_of(given->log);
     g_autoptr(MskServer) server = msk_server_new("s1");
     const MskInstanceRecord record = {
-        .state = given->own_stop != MSK_OWN_STOP_NONE ? MSK_DOWN_WAITING : MSK_AT_REST,
+        .state = given->own_stop != MSK_OWN_STOP_NONE || given->down_at_s != 0 ? MSK_DOWN_WAITING
+                                                                               : MSK_AT_REST,
+        .reported_at = {given->down_at_s * G_USEC_PER_SEC},
         .restart.own_stop = given->own_stop};
     const MskMoveRow move = {.wish = given->moved_as, .start_us = 1};
     const MskNovaSources from = {server, actions, given->stored, &record, &move};
@@ -75,6 +78,8 @@ test_the_wish_and_the_engines_request(void)
         {"its owner has stopped it", {.log = "stop/owner", .vm_state = STOPPED}, OFF, 0},
         {"and started it again", {.log = "stop/owner start/owner"}, ON, 0},
         {"Nova has failed the stop", {.log = "stop/owner!"}, ON, 0},
+        {"and it has crashed an hour later", {.log = "stop/owner!", .down_at_s = 3600}, ON, 0},
+        {"or during that stop", {.log = "stop/owner!", .down_at_s = 1}, OFF, 0},
         {"a rebuild leaves it off",
          {.log = "stop/owner rebuild/owner", .vm_state = STOPPED},
          OFF,
