@@ -34,7 +34,7 @@ check_probes(const MskStorageReport *report, const MskHost *host, GPtrArray *fin
                           : "watch that storage by other means",
                       "no probe would detect an outage of this storage: %s on " MSK_HOST " (%s)",
                       one->name, one->cause != NULL ? one->cause : "it has no probe");
-        } else if (one->health == MSK_STORAGE_UNKNOWN) {
+        } else if (one->health == MSK_STORAGE_UNKNOWN && !one->is_missing) {
             msk_found(findings, about,
                       "check that the host has that storage, and [storage] in the configuration "
                       "of its instance monitor",

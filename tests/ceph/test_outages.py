@@ -150,3 +150,19 @@ def test_a_host_that_boots_without_its_storage_does_not_return_by_itself():
                  "the return to wait")
         assert site.manage("host", "return", "cmp3").returncode == 0
         site.wait_lost()
+
+
+def test_a_host_that_boots_without_its_mount_is_not_taken_back():
+    with KvmOnDirectory(**IMPATIENT) as site:
+        guest = site.guest("cmp3", "a")
+        writer = guest.disk.writer()
+        site.lose("cmp3")
+        wait_restarted(guest, writer)
+        site.kvm.at_boot = lambda host: None
+        site.kvm.boot("cmp3", uptime_s=5)
+        site.kvm.monitor("cmp3")
+        wait_for(lambda: "is missing: nothing is mounted" in site.status("hosts"), "the new report")
+        assert "--accept-storage" in site.manage("host", "return", "cmp3").stderr
+        wait_for(lambda: site.manage("host", "return", "cmp3", "--accept-storage").returncode == 0,
+                 "the return")
+        site.wait_lost()

@@ -147,6 +147,7 @@ def test_a_mount_point_without_its_file_system(site):
     site.wait("dir:/srv/vms", "works")
     site.run("umount -l /srv/vms")
     site.wait("dir:/srv/vms", "nothing is mounted there")
+    assert site.probe("dir", "/srv/vms")["absent"]
     site.run("mount -i -t nfs4 -o vers=4.2,addr=127.0.0.1 filer:/vms /srv/vms")
     site.wait("dir:/srv/vms", "works")
 

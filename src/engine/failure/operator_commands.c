@@ -414,7 +414,7 @@ is_loss_identified(const MskOperator *self, const MskHostRecord *status, GError 
     for (unsigned i = 0; report != NULL && i < report->storages->len; i++) {
         const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
 
-        if (msk_storage_is_broken(storage->known) && msk_storage_is_identified(storage)) {
+        if (msk_storage_is_lost(storage) && msk_storage_is_identified(storage)) {
             return true;
         }
     }
@@ -822,7 +822,15 @@ check_storage(const MskOperator *self, const MskHostRecord *status, bool *ret_ha
                           : "masakari-engine removes the entry once the host is up, and has no "
                             "stale instance");
     }
-    if (!msk_host_lacks_storage(status)) {
+    g_autoptr(MskHostRecord) now = NULL;
+
+    /* The storage may have come back during this command, or the operator has accepted its loss. */
+    if (msk_host_lacks_storage(status) &&
+        msk_store_host_record(self->context->store, status->host->uuid, &now, error) ==
+            MSK_STORE_FAILED) {
+        return false;
+    }
+    if (now == NULL || !msk_host_lacks_storage(now)) {
         return true;
     }
     MskStoreResult result =
@@ -835,9 +843,9 @@ check_storage(const MskOperator *self, const MskHostRecord *status, bool *ret_ha
             "If that storage is not repaired, put the host on maintenance");
     }
     return result != MSK_STORE_FAILED &&
-           (*ret_has_ended || status->storage.is_shared_outage ||
+           (*ret_has_ended || now->storage.is_shared_outage ||
             refuse(status, error, "does not reach its storage (%s). Repair that first",
-                   status->storage.problem));
+                   now->storage.problem));
 }
 
 /* @since_us: when the command began. @ret_has_accepted: (out) whether a changed storage was. */

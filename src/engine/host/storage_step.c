@@ -13,8 +13,9 @@ typedef struct {
 
 typedef struct {
     const char *segment_uuid;
-    const char *name; /* one of those that its hosts have for it */
-    unsigned n_hosts; /* that report it */
+    const char *name;   /* one of those that its hosts have for it */
+    unsigned n_hosts;   /* that report it */
+    unsigned n_working; /* by the last word of their hosts, however old */
     unsigned n_lost;
     unsigned n_lost_earlier; /* by hosts that have not reported for a while */
     bool is_full;
@@ -139,6 +140,7 @@ count_report(const MskStorageCensus *self, const MskStorageReport *report,
             continue;
         }
         tally->n_hosts++;
+        tally->n_working += storage->health == MSK_STORAGE_OK ? 1 : 0;
         if (msk_storage_is_broken(storage->known) && is_in_use) {
             tally->n_lost += is_fresh ? 1 : 0;
             tally->n_lost_earlier += is_fresh ? 0 : 1;
@@ -297,9 +299,10 @@ msk_storage_is_shared_outage(const MskStorageCensus *self, const MskHostRecord *
         const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
         const Tally *tally = tally_of(self, report, storage);
 
-        /* Nothing speaks against its only user, and no other host's instances need it. */
-        is_shared =
-            !msk_storage_is_broken(storage->known) || is_at_fault(tally) || tally->n_hosts == 1;
+        /* Nothing speaks against its only user, and no other host's instances need it. One that
+         * is missing everywhere may have been retired. */
+        is_shared = !msk_storage_is_lost(storage) || is_at_fault(tally) || tally->n_hosts == 1 ||
+                    (!msk_storage_is_broken(storage->known) && tally->n_working == 0);
     }
     return is_shared;
 }
@@ -354,10 +357,14 @@ object_by_evidence(const MskStorageFacts *facts)
     for (unsigned i = 0; i < report->storages->len; i++) {
         const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
 
-        if (storage->health != MSK_STORAGE_HUNG && storage->health != MSK_STORAGE_FAILED) {
+        if (storage->health != MSK_STORAGE_HUNG && storage->health != MSK_STORAGE_FAILED &&
+            !storage->is_missing) {
             continue;
         }
-        if (!storage->is_used && !is_requested) {
+        if (storage->is_missing && !is_requested) {
+            objection = "that storage has not worked since its monitor started, which may be a "
+                        "mistake in the settings";
+        } else if (!storage->is_used && !is_requested) {
             objection = "none of its instances uses that storage";
         } else if (storage->lasted_us < wait_us) {
             objection = is_requested ? "the outage has to last for 30 s first"

@@ -14,7 +14,8 @@
  * the same name and source on other hosts, or else is known by its name.
  *
  * Only a monitor's fresh word that a storage is hung or has failed, and the later word of other
- * hosts that it works, can get a host fenced. Silence and `unknown` never do.
+ * hosts that it works, can get a host fenced. Silence and `unknown` never do. A host that has come
+ * up without a storage is no target either, but is fenced only if an operator asks for that.
  */
 
 #include "engine/settings/engine_settings.h"

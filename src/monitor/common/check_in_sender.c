@@ -300,7 +300,9 @@ static int
 storage_interval_s(const MskStorageReport *report)
 {
     for (unsigned i = 0; i < report->storages->len; i++) {
-        if (msk_storage_is_broken(g_array_index(report->storages, MskStorage, i).health)) {
+        const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
+
+        if (msk_storage_is_broken(storage->health) || storage->is_absent) {
             return MSK_STORAGE_OUTAGE_REPORT_S;
         }
     }

@@ -80,6 +80,7 @@ take_result(MskProbe *self, MskStorage *found)
         g_autofree char *cause = found->cause;
 
         found->health = MSK_STORAGE_UNKNOWN;
+        found->is_absent = self->predecessor == NULL;
         found->cause = g_strconcat(
             cause, "; it has never worked for this monitor, so check its settings", NULL);
     }
@@ -88,6 +89,7 @@ take_result(MskProbe *self, MskStorage *found)
         found->identity = g_strdup(last->identity);
     }
     bool is_changed = !self->has_result || found->health != last->health ||
+                      found->is_absent != last->is_absent ||
                       g_strcmp0(found->warning, last->warning) != 0 ||
                       g_strcmp0(found->identity, last->identity) != 0 ||
                       g_strcmp0(found->source, last->source) != 0 ||
@@ -332,6 +334,7 @@ msk_probe_result(const MskProbe *self)
                         .cause = g_strdup(result->cause),
                         .lasted_us = g_get_monotonic_time() - deciding->since_mono_us,
                         .is_unprobed = json_is_true(json_object_get(self->input, "unprobed")),
+                        .is_absent = result->is_absent,
                         .identity = g_strdup(result->identity),
                         .source = g_strdup(result->source),
                         .address = g_strdup(self->result.address),

@@ -123,6 +123,7 @@ probe_directory(const char *path, const char *name, MskStorage *ret)
     if (msk_mount_is_missing(&mount, path)) {
         conclude(ret, MSK_STORAGE_UNKNOWN, "%s",
                  code != 0 ? g_strerror(code) : "nothing is mounted there");
+        ret->is_absent = true;
         return;
     }
     ret->source = g_strdup(mount.source);
@@ -148,11 +149,12 @@ probe_device(const char *path, bool has_worked, MskStorage *ret)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_DIRECT);
     ssize_t n = fd >= 0 ? read(fd, block, sizeof block) : -1;
     int code = n < 0 ? errno : n == 0 ? ENODEV : 0;
-    bool is_gone = has_worked && (code == ENXIO || code == ENODEV || code == ENOENT);
+    bool is_gone = code == ENXIO || code == ENODEV || code == ENOENT;
 
     if (code != 0) {
-        conclude(ret, is_gone ? MSK_STORAGE_FAILED : health_of(code), "%s cannot be read: %s", path,
-                 g_strerror(code));
+        conclude(ret, is_gone && has_worked ? MSK_STORAGE_FAILED : health_of(code),
+                 "%s cannot be read: %s", path, g_strerror(code));
+        ret->is_absent = is_gone && !has_worked;
     } else {
         ret->identity = msk_block_identity_of_path(path);
     }

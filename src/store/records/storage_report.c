@@ -41,6 +41,12 @@ msk_storage_is_identified(const MskStorage *self)
 }
 
 bool
+msk_storage_is_lost(const MskStorage *self)
+{
+    return msk_storage_is_broken(self->known) || self->is_missing;
+}
+
+bool
 msk_storage_is_same(const MskStorage *one, const MskStorage *other)
 {
     return one->identity != NULL && other->identity != NULL
@@ -114,8 +120,8 @@ msk_storage_describe(const MskStorage *self)
 {
     return g_strdup_printf("%s %s %s%s%s", self->name,
                            self->health == MSK_STORAGE_FAILED ? "has" : "is",
-                           health_names[self->health], self->cause != NULL ? ": " : "",
-                           self->cause != NULL ? self->cause : "");
+                           self->is_missing ? "missing" : health_names[self->health],
+                           self->cause != NULL ? ": " : "", self->cause != NULL ? self->cause : "");
 }
 
 /* ---- writing ----------------------------------------------------------------------------- */
@@ -171,6 +177,8 @@ msk_storage_report_storages(const MskStorageReport *self)
         set_text(one, "known",
                  storage->known != storage->health ? health_names[storage->known] : NULL);
         set_flag(one, "unprobed", storage->is_unprobed);
+        set_flag(one, "absent", storage->is_absent);
+        set_flag(one, "missing", storage->is_missing);
         set_flag(one, "used", storage->is_used);
         set_text(one, "had_identity", storage->had_identity);
         set_text(one, "had_source", storage->had_source);
@@ -239,6 +247,9 @@ add_storage(MskStorageReport *self, const json_t *object)
                           .had_identity = msk_report_line(text_of(object, "had_identity")),
                           .had_source = msk_report_line(text_of(object, "had_source")),
                           .is_unprobed = json_is_true(json_object_get(object, "unprobed")),
+                          .is_absent = health == MSK_STORAGE_UNKNOWN &&
+                                       json_is_true(json_object_get(object, "absent")),
+                          .is_missing = json_is_true(json_object_get(object, "missing")),
                           .health = health,
                           .cause = msk_report_line(text_of(object, "cause")),
                           .lasted_us = seconds * G_USEC_PER_SEC,
@@ -320,6 +331,16 @@ remember(MskStorage *self, const char *identity, const char *source)
     self->had_source = g_strdup(source);
 }
 
+/* A directory without an identity may always have been a local one. While an instance runs on the
+ * storage, the probe is more likely to be wrong than the host. */
+static bool
+has_gone_missing(const MskStorage *self, bool is_run_on)
+{
+    return self->is_absent && !is_run_on &&
+           (msk_storage_is_broken(self->known) ||
+            (self->known == MSK_STORAGE_OK && self->identity != NULL));
+}
+
 /* @before: (nullable) */
 static void
 follow_storage(MskStorage *self, const MskStorage *before, bool is_run_on)
@@ -331,6 +352,9 @@ follow_storage(MskStorage *self, const MskStorage *before, bool is_run_on)
     if (is_unknown && before != NULL && !msk_storage_is_identified(self)) {
         self->identity = g_strdup(before->identity);
     }
+    self->is_absent = self->is_absent || (is_unknown && before != NULL && before->is_absent);
+    self->is_missing =
+        (is_unknown && before != NULL && before->is_missing) || has_gone_missing(self, is_run_on);
     if (self->health == MSK_STORAGE_OK && is_run_on) {
         remember(self, self->identity, self->source);
     } else {
@@ -368,8 +392,9 @@ msk_storage_report_accept(MskStorageReport *self)
 
         if (storage->health == MSK_STORAGE_OK) {
             remember(storage, storage->identity, storage->source);
-        } else if (storage->known == MSK_STORAGE_OK) {
+        } else if (storage->known == MSK_STORAGE_OK || storage->is_missing) {
             storage->known = MSK_STORAGE_UNKNOWN;
+            storage->is_missing = false;
             remember(storage, NULL, NULL);
         }
     }

@@ -6,7 +6,8 @@
  * that use them. Each report has the whole present state, and replaces the one before.
  *
  *   "storages":  [{"name": "rbd:vms", "health": "hung", "cause": s, "seconds": 42,
- *                  "identity": s, "source": s, "address": s, "warning": s, "unprobed": b}]
+ *                  "identity": s, "source": s, "address": s, "warning": s, "unprobed": b,
+ *                  "absent": b}]
  *   "instances": [{"uuid": s, "storages": [0], "runs": b, "other_disk": b, "local_disk": b}]
  *
  * Only name, health, uuid and storages are required. Unknown keys are ignored. A monitor of 0.4.0
@@ -48,10 +49,12 @@ typedef struct {
     char *address;     /* (nullable) under which Ceph sees the host */
     char *warning;     /* (nullable) what would keep instances from working after a recovery */
     bool is_unprobed;  /* an instance uses it, but no probe covers it; so it is unknown */
+    bool is_absent;    /* unknown, as it is not mounted, not there, or has never answered */
 
     /* The store adds these. */
     MskStorageHealth known; /* the last health other than unknown; unknown if there was none */
     bool is_used;           /* by an instance */
+    bool is_missing;        /* absent, although its host should have it */
     char *had_identity;     /* (nullable) when an instance last ran on it here, */
     char *had_source;       /* (nullable) as is this */
 } MskStorage;
@@ -81,6 +84,9 @@ void msk_storage_clear(MskStorage *self);
 
 /** msk_storage_is_identified: whether anything but its name says what it is. */
 bool msk_storage_is_identified(const MskStorage *self);
+
+/** msk_storage_is_lost: whether it is missing, or its outage has not been seen to end. */
+bool msk_storage_is_lost(const MskStorage *self);
 
 /** msk_storage_is_same: for two of one name; by their identities, or else by their sources. */
 bool msk_storage_is_same(const MskStorage *one, const MskStorage *other);

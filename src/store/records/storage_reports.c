@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/records/storage_reports.h"
 
+#include "base/text.h"
 #include "store/records/monitor_rows.h"
+#include "store/records/storage_return.h"
 #include "store/tables/rows.h"
 
 #define SELECT(instances)                                                                          \
@@ -128,14 +130,14 @@ msk_store_storage_reports(MskStore *self, bool with_users, GHashTable **ret, GEr
 
 /* ---- the host's record ------------------------------------------------------------------- */
 
-/* @self: (nullable) Returns: a bit for each storage whose outage has not been seen to end. */
+/* @self: (nullable) Returns: a bit for each storage that is lost. */
 static uint32_t
 find_lost(const MskStorageReport *self)
 {
     uint32_t lost = 0;
 
     for (unsigned i = 0; self != NULL && i < self->storages->len; i++) {
-        if (msk_storage_is_broken(g_array_index(self->storages, MskStorage, i).known)) {
+        if (msk_storage_is_lost(&g_array_index(self->storages, MskStorage, i))) {
             lost |= UINT32_C(1) << i;
         }
     }
@@ -143,23 +145,36 @@ find_lost(const MskStorageReport *self)
 }
 
 static void
-describe_outage(const MskStorageReport *report, uint32_t lost, MskHostStorage *ret)
+describe_outage(const MskStorageReport *report, const MskHost *host, MskHostStorage *ret)
 {
+    uint32_t broken = 0;
+    uint32_t missing = 0;
     GString *problem = g_string_new(NULL);
     GString *instances = g_string_new(NULL);
 
     for (unsigned i = 0; i < report->storages->len; i++) {
-        if ((lost & (UINT32_C(1) << i)) != 0) {
-            g_autofree char *text =
-                msk_storage_describe(&g_array_index(report->storages, MskStorage, i));
+        const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
+
+        if (msk_storage_is_lost(storage)) {
+            g_autofree char *text = msk_storage_describe(storage);
 
             g_string_append_printf(problem, "%s%s", problem->len > 0 ? "; " : "", text);
+            *(storage->is_missing ? &missing : &broken) |= UINT32_C(1) << i;
         }
+    }
+    if (missing != 0) {
+        g_autofree char *name = msk_quoted(host->name);
+
+        g_string_append_printf(problem,
+                               " (if you have removed it on purpose, run 'masakari-manage host "
+                               "return %s --accept-storage')",
+                               name);
     }
     for (unsigned i = 0; i < report->users->len; i++) {
         const MskStorageUser *user = &g_array_index(report->users, MskStorageUser, i);
 
-        if ((user->storages & lost) != 0) {
+        /* One that runs without the missing storage does not wait for it. */
+        if ((user->storages & (user->runs ? broken : broken | missing)) != 0) {
             g_string_append_printf(instances, " %s ", user->uuid);
         }
     }
@@ -195,7 +210,7 @@ follow_report(MskRecordChange *change, void *data)
     g_autofree char *stalled_before = list_running(data, change->host, true);
 
     if (lost != 0) {
-        describe_outage(data, lost, storage);
+        describe_outage(data, change->host->host, storage);
         storage->lost_at = was_lost ? storage->lost_at : change->now;
         /* A storm that has spared the host says nothing about a new outage. */
         if (!was_lost && !msk_host_state_is_failed(change->host->state)) {
@@ -296,6 +311,47 @@ keep_unprobed(MskDb *db, const MskStorageReport *last, MskStorageReport *report,
     return true;
 }
 
+static bool
+runs_any(const MskStorageReport *report)
+{
+    for (unsigned i = 0; i < report->users->len; i++) {
+        if (g_array_index(report->users, MskStorageUser, i).runs) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A new host has no past that says which mounts it needs, but its peers have. They are asked only
+ * when a mount is first found absent, so that the operator's acceptance holds. A host that runs
+ * instances does without that mount. @last: (nullable) */
+static bool
+compare_with_peers(MskDb *db, const char *host_uuid, const MskStorageReport *last,
+                   MskStorageReport *report, GError **error)
+{
+    g_autoptr(GHashTable) reports = NULL;
+    g_autoptr(MskHostRecord) host = NULL;
+
+    for (unsigned i = 0; i < report->storages->len && !runs_any(report); i++) {
+        MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
+        const MskStorage *before = msk_storage_report_find(last, storage->name);
+
+        if (!storage->is_absent || storage->is_missing || (before != NULL && before->is_absent)) {
+            continue;
+        }
+        if (reports == NULL) {
+            if (msk_store_read_host_record(db, host_uuid, &host, error) != MSK_STORE_DONE ||
+                (reports = msk_store_read_storage_reports(db, false, error)) == NULL) {
+                return false;
+            }
+            (void) g_hash_table_remove(reports, host_uuid); /* it may have none */
+        }
+        storage->is_missing =
+            msk_storage_is_on_peers(reports, host->host->failover_segment_id, storage);
+    }
+    return true;
+}
+
 bool
 msk_store_write_storage_report(MskDb *db, MskRecordClock *clock, const char *host_uuid,
                                MskStorageReport *report, int64_t stamp_id, MskRecordChanged *ret,
@@ -315,6 +371,7 @@ msk_store_write_storage_report(MskDb *db, MskRecordClock *clock, const char *hos
                       "masakari_c_storage_reports WHERE host_uuid = ?) AND id <> ? AND NOT EXISTS "
                       "(SELECT 1 FROM masakari_c_monitors m WHERE m.id = masakari_c_stamps.id)",
                       MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_I(stamp_id)), NULL, error) &&
+           compare_with_peers(db, host_uuid, last, report, error) &&
            write_report(db, host_uuid, report, stamp_id, report->storages->len - n_probed, error) &&
            ((find_lost(last) | find_lost(report)) == 0 ||
             change_record(db, clock, host_uuid, report, ret, error));
@@ -530,7 +587,9 @@ forget_work(MskDb *db, void *data, GError **error)
         return MSK_STORE_FAILED;
     }
     for (unsigned i = 0; last != NULL && i < last->storages->len; i++) {
-        if (msk_storage_is_broken(g_array_index(last->storages, MskStorage, i).health) &&
+        const MskStorage *storage = &g_array_index(last->storages, MskStorage, i);
+
+        if ((msk_storage_is_broken(storage->health) || storage->is_missing) &&
             msk_storage_report_is_fresh(last, MSK_STORAGE_REPORT_S, clock.now)) {
             return MSK_STORE_IN_USE;
         }
@@ -558,14 +617,17 @@ msk_store_storage_report_forget(MskStore *self, const char *host_uuid, GError **
 typedef struct {
     const char *host_uuid;
     MskRecordTime since;
+    MskRecordChanged changed;
 } Acceptance;
 
 static MskStoreResult
 accept_work(MskDb *db, void *data, GError **error)
 {
-    const Acceptance *self = data;
+    Acceptance *self = data;
     g_autoptr(MskStorageReport) last = NULL;
+    MskRecordClock clock;
 
+    msk_record_changed_clear(&self->changed);
     if (!msk_store_read_storage_report(db, self->host_uuid, &last, error)) {
         return MSK_STORE_FAILED;
     }
@@ -581,19 +643,26 @@ accept_work(MskDb *db, void *data, GError **error)
     msk_storage_report_accept(last);
     json_auto_t *storages = msk_storage_report_storages(last);
     g_autofree char *text = json_dumps(storages, JSON_COMPACT);
+    bool done = msk_db_run(db,
+                           "UPDATE masakari_c_storage_reports SET reported_at = ?, storages = ?, "
+                           "n_lost = ? WHERE host_uuid = ?",
+                           MSK_DB_ARGS(MSK_DB_I(last->reported_at.us), MSK_DB_T(text),
+                                       MSK_DB_I(__builtin_popcount(find_lost(last))),
+                                       MSK_DB_T(self->host_uuid)),
+                           NULL, error) &&
+                msk_record_clock_read(db, &clock, error) &&
+                change_record(db, &clock, self->host_uuid, last, &self->changed, error) &&
+                msk_record_clock_save(db, &clock, error);
 
-    return msk_db_run(db,
-                      "UPDATE masakari_c_storage_reports SET reported_at = ?, storages = ? WHERE "
-                      "host_uuid = ?",
-                      MSK_DB_ARGS(MSK_DB_I(last->reported_at.us), MSK_DB_T(text),
-                                  MSK_DB_T(self->host_uuid)),
-                      NULL, error)
-               ? MSK_STORE_DONE
-               : MSK_STORE_FAILED;
+    return done ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
 MskStoreResult
 msk_store_storage_accept(MskStore *self, const char *host_uuid, MskRecordTime since, GError **error)
 {
-    return msk_store_write(self, accept_work, &(Acceptance){host_uuid, since}, error);
+    Acceptance acceptance = {.host_uuid = host_uuid, .since = since};
+    MskStoreResult result = msk_store_write(self, accept_work, &acceptance, error);
+
+    msk_record_changed_clear(&acceptance.changed);
+    return result;
 }

@@ -36,7 +36,7 @@ MskStoreResult msk_store_storage_report_forget(MskStore *self, const char *host_
                                                GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_storage_accept: an operator says that the host's storages have changed on purpose, so
- *  what it had before is forgotten. An outage is not.
+ *  what it had before is forgotten, and none is missing any more. An outage stays.
  *  @since: an earlier report is removed, as its monitor sends none any more. Returns: DONE. */
 MskStoreResult msk_store_storage_accept(MskStore *self, const char *host_uuid, MskRecordTime since,
                                         GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -33,7 +33,7 @@ has_past(const MskStorage *storage)
 }
 
 static Peers
-ask_peers(GHashTable *reports, const MskStorageReport *own, const MskStorage *storage)
+ask_peers(GHashTable *reports, const char *segment_uuid, const MskStorage *storage)
 {
     Peers peers = {0};
     GHashTableIter iter;
@@ -44,7 +44,7 @@ ask_peers(GHashTable *reports, const MskStorageReport *own, const MskStorage *st
         const MskStorageReport *report = value;
         const MskStorage *theirs = msk_storage_report_find(report, storage->name);
 
-        if (report != own && g_strcmp0(report->segment_uuid, own->segment_uuid) == 0 &&
+        if (theirs != storage && g_strcmp0(report->segment_uuid, segment_uuid) == 0 &&
             theirs != NULL && theirs->health == MSK_STORAGE_OK && is_shared(theirs) &&
             (!has_past(theirs) || is_as_before(theirs))) {
             peers.shared = theirs;
@@ -52,6 +52,13 @@ ask_peers(GHashTable *reports, const MskStorageReport *own, const MskStorage *st
         }
     }
     return peers;
+}
+
+bool
+msk_storage_is_on_peers(GHashTable *reports, const char *segment_uuid, const MskStorage *storage)
+{
+    return g_str_has_prefix(storage->name, MSK_STORAGE_DIRECTORY) &&
+           ask_peers(reports, segment_uuid, storage).shared != NULL;
 }
 
 static const char *
@@ -65,10 +72,13 @@ judge(const MskStorage *storage, Peers peers, char **ret_reason)
 {
     const MskStorage *theirs =
         g_str_has_prefix(storage->name, MSK_STORAGE_DIRECTORY) ? peers.shared : NULL;
+    bool is_pending = g_strcmp0(storage->cause, MSK_STORAGE_FIRST_PROBE) == 0;
 
-    if (msk_storage_is_broken(storage->known)) {
+    if (msk_storage_is_lost(storage)) {
         *ret_reason = msk_storage_describe(storage);
-        return MSK_REACH_LOST;
+        return is_pending            ? MSK_REACH_PENDING
+               : storage->is_missing ? MSK_REACH_MISSING
+                                     : MSK_REACH_LOST;
     }
     if (storage->health == MSK_STORAGE_UNKNOWN) {
         if (storage->is_unprobed || (storage->known != MSK_STORAGE_OK && theirs == NULL)) {
@@ -79,8 +89,7 @@ judge(const MskStorage *storage, Peers peers, char **ret_reason)
                                                                        : "works on other hosts",
                                       storage->known == MSK_STORAGE_OK ? "now" : "on this one",
                                       storage->cause != NULL ? storage->cause : "no result");
-        return g_strcmp0(storage->cause, MSK_STORAGE_FIRST_PROBE) == 0 ? MSK_REACH_PENDING
-                                                                       : MSK_REACH_MISSING;
+        return is_pending ? MSK_REACH_PENDING : MSK_REACH_MISSING;
     }
     if (peers.agree || (has_past(storage) ? is_as_before(storage) : theirs == NULL)) {
         return MSK_REACH_ALL;
@@ -111,7 +120,8 @@ msk_storage_reach(GHashTable *reports, const char *host_uuid, MskRecordTime sinc
     for (unsigned i = 0; i < report->storages->len; i++) {
         const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
         g_autofree char *reason = NULL;
-        MskStorageReach reach = judge(storage, ask_peers(reports, report, storage), &reason);
+        MskStorageReach reach =
+            judge(storage, ask_peers(reports, report->segment_uuid, storage), &reason);
 
         if (reach > worst) {
             worst = reach;

@@ -3,8 +3,8 @@
 
 /*
  * storage_return: whether a host reaches the storages that it had before, so that it may get
- * instances again. A storage that has not worked since a boot is `unknown`, which begins no outage.
- * Here it counts, because the reports remember what has worked on that host.
+ * instances again. This asks for more than a host in service has to show: also a storage that is
+ * `unknown` for any reason counts, and another one in its place.
  *
  * A directory that no instance of the host has used yet is compared with the same path on the other
  * hosts of the segment. These also vouch for a share that has moved to another server.
@@ -28,6 +28,11 @@ typedef enum {
  */
 MskStorageReach msk_storage_reach(GHashTable *reports, const char *host_uuid, MskRecordTime since,
                                   char **ret_reason);
+
+/** msk_storage_is_on_peers: whether it is a directory that other hosts of the segment have as a
+ *  shared file system. Pure. @reports: as above, of the other hosts. */
+bool msk_storage_is_on_peers(GHashTable *reports, const char *segment_uuid,
+                             const MskStorage *storage);
 
 /** msk_store_storage_reach: the same for the stored reports. Returns: DONE. */
 MskStoreResult msk_store_storage_reach(MskStore *self, const char *host_uuid, MskRecordTime since,

@@ -8,6 +8,7 @@
 #define NFS(export)   DIR("'health': 'ok', 'source': '" export "', 'identity': 'nfs:" export "'")
 #define UNKNOWN(why)  DIR("'health': 'unknown', 'cause': '" why "'")
 #define UNMOUNTED     UNKNOWN("nothing is mounted there")
+#define ABSENT        DIR("'health': 'unknown', 'absent': true, 'cause': 'not mounted'")
 #define POOL(rest)    "{'name': 'rbd:vms', " rest "}"
 #define CLUSTER(fsid) POOL("'health': 'ok', 'source': '" fsid "', 'identity': 'rbd:" fsid "/vms'")
 #define NO_MONITOR    POOL("'health': 'unknown', 'cause': 'no Ceph monitor answers'")
@@ -50,6 +51,9 @@ test_rows(void)
         {"not probed yet", NFS("a:/x"), UNKNOWN(MSK_STORAGE_FIRST_PROBE), NULL, MSK_REACH_PENDING,
          "dir:/vms"},
         {"it hangs", NFS("a:/x"), DIR("'health': 'hung'"), NULL, MSK_REACH_LOST, "is hung"},
+        {"it has come up without it", NFS("a:/x"), ABSENT, NULL, MSK_REACH_MISSING, "is missing"},
+        {"so after an outage", DIR("'health': 'hung'"), ABSENT, NULL, MSK_REACH_MISSING,
+         "is missing"},
         {"another export", NFS("a:/x"), NFS("a:/y"), NFS("a:/x"), MSK_REACH_MISSING,
          "is nfs:a:/y, but it was nfs:a:/x"},
         {"the share has moved for all", NFS("a:/x"), NFS("b:/x"), NFS("b:/x"), MSK_REACH_ALL, NULL},
@@ -89,10 +93,49 @@ test_rows(void)
     }
 }
 
+static void
+test_missing(void)
+{
+    static const struct {
+        const char *name;
+        const char *reports[3];
+        bool runs_instance; /* by the last one */
+        bool is_missing;
+    } rows[] = {
+        {"its share", {NFS("a:/x"), ABSENT}, false, true},
+        {"the monitor starts again",
+         {NFS("a:/x"), ABSENT, UNKNOWN(MSK_STORAGE_FIRST_PROBE)},
+         false,
+         true},
+        {"it is back", {NFS("a:/x"), ABSENT, NFS("a:/x")}, false, false},
+        {"its pool", {CLUSTER("1"), POOL("'health': 'unknown', 'absent': true")}, false, true},
+        {"a wrong key", {CLUSTER("1"), POOL("'health': 'unknown'")}, false, false},
+        {"an instance runs on it", {NFS("a:/x"), ABSENT}, true, false},
+        {"0.4.0 has probed a local directory", {OLD("/dev/sda2"), ABSENT}, false, false},
+        {"it has never worked", {ABSENT, ABSENT}, false, false},
+        {"only the store says so", {DIR("'health': 'unknown', 'missing': true")}, false, false},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_autoptr(GHashTable) reports = g_hash_table_new_full(
+            g_str_hash, g_str_equal, g_free, (GDestroyNotify) msk_storage_report_free);
+
+        g_test_message("%s", rows[i].name);
+        for (size_t k = 0; k < G_N_ELEMENTS(rows[i].reports); k++) {
+            put(reports, "host", rows[i].reports[k], k == 0 || rows[i].runs_instance);
+        }
+        const MskStorageReport *last = g_hash_table_lookup(reports, "host");
+
+        g_assert_cmpint(g_array_index(last->storages, MskStorage, 0).is_missing, ==,
+                        rows[i].is_missing);
+    }
+}
+
 int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/storage_return/rows", test_rows);
+    g_test_add_func("/storage_return/missing", test_missing);
     return g_test_run();
 }
