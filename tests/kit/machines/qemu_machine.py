@@ -75,7 +75,8 @@ def _download(target: pathlib.Path, modules: typing.Iterable[str],
     depends = subprocess.run(["apt-cache", "depends", KERNEL_PACKAGE], capture_output=True,
                              text=True, check=True).stdout
     with tempfile.TemporaryDirectory(dir=CACHE) as scratch:
-        unpacked, made = pathlib.Path(scratch), pathlib.Path(scratch, "made")
+        unpacked, made = pathlib.Path(scratch, "unpacked"), pathlib.Path(scratch, "made")
+        unpacked.mkdir()
         made.mkdir()
         _unpack(re.findall(r"Depends: (linux-image-\S+)", depends)[0], unpacked)
         shutil.copyfile(next(unpacked.glob("boot/vmlinuz-*")), made / "vmlinuz")
