@@ -74,9 +74,13 @@ def test_cephfs_without_its_metadata_server():
     with CephHosts(names=("h1",)) as site:
         server, host = site.ceph.start_file_system(), site.hosts["h1"]
         host.run(["mkdir", "/run/files"])
-        host.spawn(site.openstack.command([
-            "ceph-fuse", "-f", "-c", site.ceph.config, "--client-die-on-failed-dentry-invalidate",
-            "false", "/run/files"]), name="ceph-fuse")
+        # In the mount namespace of openstack.command() the monitor would not see the mount.
+        usr = site.openstack.path / "usr"
+        loader, = usr.glob("lib/*-linux-gnu/ld-linux*")
+        host.spawn([loader, "--library-path", f"{loader.parent}:{loader.parent}/ceph",
+                    usr / "bin/ceph-fuse", "-f", "-c", site.ceph.config,
+                    "--client-die-on-failed-dentry-invalidate", "false", "/run/files"],
+                   name="ceph-fuse")
         site.monitor_options["storage"]["probes"] = "dir:/run/files"
         site.monitor("h1")
         wait_for(site, "h1", "dir:/run/files", health="ok", source="ceph-fuse")
