@@ -7,6 +7,7 @@
 #include "engine/move/evacuation.h"
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/nova_state.h"
+#include "engine/nova/nova_survey.h"
 #include "engine/settings/time_limits.h"
 
 #define JOIN_TRIES 3u
@@ -291,8 +292,24 @@ list_instances(void *data)
     msk_evacuation_list(((Isolation *) data)->evacuation);
 }
 
-/* The host's instances are listed meanwhile, unless a hook comes first that may change them. One
- * that arrives later is found by loop/host_watch.c. */
+static void
+read_room(void *data)
+{
+    MskRecovery *recovery = ((Isolation *) data)->evacuation->recovery;
+
+    if (!msk_hooks_due(recovery, MSK_HOST_TASK_EVACUATE)) {
+        msk_nova_read_room_ahead(recovery->context, msk_recovery_read(recovery).request_id);
+    }
+}
+
+static void
+read_for_plan(void *data)
+{
+    (void) msk_task_beside(list_instances, read_room, data, 0); /* both run */
+}
+
+/* The host's instances and the room of the others are read meanwhile, unless a hook comes first
+ * that may change them. An instance that arrives later is found by loop/host_watch.c. */
 MskOutcome
 msk_nova_isolate(MskEvacuation *evacuation, GError **error)
 {
@@ -303,7 +320,7 @@ msk_nova_isolate(MskEvacuation *evacuation, GError **error)
         !msk_recovery_flow_has(recovery->tasks, MSK_HOST_TASK_PREPARE)) {
         isolate(&self);
     } else {
-        (void) msk_task_beside(isolate, list_instances, &self,
+        (void) msk_task_beside(isolate, read_for_plan, &self,
                                HEAD_START_US); /* or the plan lists them */
     }
     return self.outcome;

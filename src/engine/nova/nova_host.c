@@ -34,6 +34,7 @@ close_state(void *data)
     msk_heartbeats_free(self->heartbeats);
     msk_server_poller_free(self->poller);
     g_clear_pointer(&self->hypervisors, g_ptr_array_unref);
+    g_clear_pointer(&self->read_ahead, g_ptr_array_unref);
     g_mutex_clear(&self->lock);
     g_free(self);
 }

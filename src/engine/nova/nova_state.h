@@ -20,6 +20,8 @@ typedef struct {
     GMutex lock;          /* of what follows */
     GPtrArray
         *hypervisors; /* (nullable) MskHypervisor, unread: in a large cloud, see nova_survey.h */
+    GPtrArray *read_ahead; /* (nullable) MskHypervisor with their room, for the next plan */
+    int64_t read_ahead_us; /* when that reading began; or 0 */
 } MskNovaState;
 
 static inline MskNovaState *

@@ -290,6 +290,50 @@ read_hypervisors(void *data)
     }
 }
 
+/* Of hosts that fail together only the first reads ahead, as they share a plan. The plan reads for
+ * itself what has failed or was too slow here, and logs that. */
+void
+msk_nova_read_room_ahead(const MskRecoveryContext *context, const char *request_id)
+{
+    MskNovaState *state = msk_nova_state(context);
+    int64_t now_us = msk_now_us();
+
+    g_mutex_lock(&state->lock);
+    bool is_due = state->hypervisors == NULL &&
+                  (state->read_ahead_us == 0 || now_us - state->read_ahead_us > MSK_SHARED_PLAN_US);
+
+    if (is_due) {
+        g_clear_pointer(&state->read_ahead, g_ptr_array_unref);
+        state->read_ahead_us = now_us;
+    }
+    g_mutex_unlock(&state->lock);
+    if (!is_due) {
+        return;
+    }
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_RECOVERY);
+    Reading self = {.context = context, .survey = survey, .request_id = request_id};
+
+    survey->until_us = now_us + MSK_SLOW_LIST_US;
+    read_hypervisors(&self);
+    g_clear_error(&self.room_error);
+    g_mutex_lock(&state->lock);
+    g_clear_pointer(&state->read_ahead, g_ptr_array_unref);
+    state->read_ahead = self.hypervisors;
+    g_mutex_unlock(&state->lock);
+}
+
+/* Returns: (transfer full) (nullable) (element-type MskHypervisor) */
+static GPtrArray *
+take_read_ahead(MskNovaState *state)
+{
+    g_mutex_lock(&state->lock);
+    g_autoptr(GPtrArray) hypervisors = g_steal_pointer(&state->read_ahead);
+    bool is_fresh = msk_now_us() - state->read_ahead_us < MSK_DECISION_LIFETIME_US;
+
+    g_mutex_unlock(&state->lock);
+    return is_fresh ? g_steal_pointer(&hypervisors) : NULL;
+}
+
 /* Each host takes two requests. So in a large cloud a recovery reads more and more hosts, until
  * their room is enough or all are read. */
 static void
@@ -341,6 +385,9 @@ msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **e
         read_nova(&self);
     } else {
         if (survey->scope == MSK_SURVEY_RECOVERY) {
+            self.hypervisors = take_read_ahead(msk_nova_state(context));
+        }
+        if (survey->scope == MSK_SURVEY_RECOVERY && self.hypervisors == NULL) {
             self.hypervisors = recall_hypervisors(msk_nova_state(context));
         }
         if (self.hypervisors != NULL) {

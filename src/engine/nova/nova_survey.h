@@ -9,6 +9,10 @@
 /* See MskHostBackend. */
 bool msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **error);
 
+/** msk_nova_read_room_ahead: for the plan that a recovery is about to make. Blocks for about two
+ *  seconds at most. @request_id: (nullable) */
+void msk_nova_read_room_ahead(const MskRecoveryContext *context, const char *request_id);
+
 /** msk_nova_remember_hypervisors: Nova takes many seconds to list those of a large cloud, and a
  *  recovery needs only their ids. So a job reads them beforehand, when that is due. */
 void msk_nova_remember_hypervisors(const MskRecoveryContext *context, MskJobs *jobs);
