@@ -50,6 +50,7 @@ typedef struct {
     bool vtpm;
     bool owners_secret;    /* of that vTPM: each start reads it with the token of who asks for it */
     bool passthrough;      /* a PCI device, a vGPU or an accelerator */
+    bool accelerator;      /* of Cyborg */
     bool encrypted_memory; /* AMD SEV */
     bool numa;             /* also pinned CPUs and huge pages */
     bool filters;          /* traits, aggregates, capabilities or custom resources */

@@ -154,6 +154,7 @@ demands_of(Json *extra_specs, Json *image)
     MskServerDemands demands = {
         .vtpm = has_vtpm,
         .owners_secret = has_vtpm && (security == NULL || strcmp(security, "user") == 0),
+        .accelerator = text_of(extra_specs, "accel:device_profile") != NULL,
         .encrypted_memory = msk_is_true(hardware_of(extra_specs, image, "mem_encryption")),
         .numa = page_size != NULL || (cpu_policy != NULL && strcmp(cpu_policy, "shared") != 0),
     };

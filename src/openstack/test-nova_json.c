@@ -292,6 +292,7 @@ test_demands(void)
         {"hw:mem_page_size", "large", {.numa = true}, false},
         {"hw:mem_encryption", "True", {.encrypted_memory = true}, false},
         {"pci_passthrough:alias", "gpu:1", {.passthrough = true}, false},
+        {"accel:device_profile", "fpga", {.passthrough = true, .accelerator = true}, false},
         {"trait:CUSTOM_FAST", "required", {.filters = true}, false},
         {"hw_disk_bus", "virtio", {0}, true},
         {"hw_mem_encryption", "false", {0}, true},

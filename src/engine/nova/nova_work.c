@@ -68,6 +68,9 @@ find_tie(const MskRecoveryContext *context, const MskServer *server)
     if (server->vm_state == MSK_VM_ERROR) {
         return "it is in ERROR; repair it, or reset its state";
     }
+    if (server->demands.accelerator) {
+        return "Nova migrates no instance with an accelerator of Cyborg";
+    }
     if (server->demands.owners_secret) {
         return "its vTPM needs its owner's secret; the owner can migrate it cold";
     }

@@ -68,6 +68,7 @@ def test_what_cannot_work_is_refused_before_anything_moves():
         for name in "web", "twin", "twin":
             nova.boot("cmp1", name)
         nova.boot("cmp1", "off", vm_state="stopped")
+        nova.boot("cmp1", "fpga", extra_specs={"accel:device_profile": "fpga"})
         nova.hosts["cmp3"].memory = 100
         done(site.services, "host add cmp3")
         done(site.services, "host maintenance cmp2 on")
@@ -77,6 +78,7 @@ def test_what_cannot_work_is_refused_before_anything_moves():
                 ("--target cmp2 --stop-unmovable", "the target cmp2 is on maintenance"),
                 ("--target cmp3", "cmp3 has no room for it"),
                 ("", "cmp2 is on maintenance, so it does not count"),
+                ("--unmovable cold", "fpga: cannot move: Nova migrates no instance with an accel"),
                 ("--instances db=cold", "'db', which is not on the host"),
                 ("--instances twin=cold", "give the UUID"),
                 ("--instances web=cold,web=stop", "twice"),
