@@ -17,8 +17,7 @@ from kit.services import Services
 STORE_TESTS = ["db", "list_query", "segment_rows", "host_rows", "notification_rows", "engine_rows",
                "claim_rows", "progress_rows", "queue_rows", "vmove_rows", "reserved_hosts",
                "placements", "purge", "store", "store_lost_answer", "event", "host_states",
-               "requests",
-               "instance_records", "pauses", "upgrade", "evidence", "record_clock",
+               "requests", "instance_records", "pauses", "upgrade", "evidence", "record_clock",
                "storage_reports", "monitors", "findings", "messages", "device_checks"]
 # MySQL has no clusters of Galera, whose nodes a connection could wait for.
 NOT_OF_MYSQL = "/store/a_connection_waits_for_other_nodes_where_that_is_wanted"
@@ -35,10 +34,9 @@ OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, mas
               " masakari_c_placements, masakari_c_tombstones, masakari_c_host_readings,"
               " masakari_c_clock, masakari_c_instance_records, masakari_c_refused_reports,"
               " masakari_c_work, masakari_c_origins, masakari_c_storage_reports,"
-              " masakari_c_wishes,"
-              " masakari_c_stamps, masakari_c_cluster_views, masakari_c_monitors,"
-              " masakari_c_checkers, masakari_c_acknowledgements, masakari_c_findings,"
-              " masakari_c_tokens,"
+              " masakari_c_wishes, masakari_c_stamps, masakari_c_cluster_views,"
+              " masakari_c_monitors, masakari_c_checkers, masakari_c_acknowledgements,"
+              " masakari_c_findings, masakari_c_tokens, masakari_c_runs,"
               " masakari_c_forecast, masakari_c_requests, masakari_c_reboots,"
               " masakari_c_device_checks, masakari_c_announcers, masakari_c_messages")
 RECORDED = ROOT / "tests" / "data" / "schema-python.sql"
