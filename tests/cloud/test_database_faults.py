@@ -77,6 +77,36 @@ def test_nothing_accepted_is_lost_or_doubled(server, nova, services):
     assert engine.alive()
 
 
+class SilentAborts(Relay):
+    """Does what MariaDB does when Galera aborts a transaction during a prepare: it rolls back, and
+    reports nothing. That happens once for each statement."""
+
+    def __init__(self, port):
+        super().__init__(port)
+        self.aborted = set()
+
+    def _changed(self, data, server):
+        if data[3:5] == b"\0\x16" and data not in self.aborted:  # COM_STMT_PREPARE
+            self.aborted.add(data)
+            server.sendall(b"\x09\0\0\0\x03ROLLBACK")
+            server.recv(65536)
+        return data
+
+
+def test_a_write_that_is_aborted_during_a_prepare_is_made_once_and_whole(server, services):
+    with SilentAborts(server.port) as way:
+        database = services.options["database"]
+        database["connection"] = database["connection"].replace(f":{server.port}/", f":{way.port}/")
+        database["sqlite_busy_timeout"] = 60
+        services.api()
+        services.rest.segment_with_host("h1")
+        assert any(b"INSERT INTO hosts" in each for each in way.aborted)
+    assert server.sql("SELECT s.name, h.name FROM failover_segments s, hosts h",
+                      "masakari") == [("segment1", "h1")]
+    assert server.sql("SELECT kind FROM masakari_c_events WHERE kind LIKE '%added' ORDER BY id",
+                      "masakari") == [("segment_added",), ("host_added",)]
+
+
 @pytest.mark.parametrize("fault", ["read only", "away"])
 def test_a_refused_report_leaves_no_doubt(server, nova, services, fault):
     """A server that only reads has done nothing, nor has one that is not there."""

@@ -1,8 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """A Galera cluster: an API and an engine on each of two nodes write at once, and a node is killed.
 Conflicts of the nodes are tried again, every report is recovered once, and nothing is lost."""
+import collections
 import contextlib
+import random
 import threading
+
+import pymysql
+import pytest
 
 from fakes.nova import ModelNova
 from kit.host import KitError, wait_until
@@ -41,6 +46,51 @@ def engines_at_work(node):
                         "masakari")[0][0])
 
 
+@contextlib.contextmanager
+def taking_turns(node):
+    """Takes the writers' lock at random moments, as every write of a program does."""
+    stop = threading.Event()
+
+    def write():
+        with node.rows("masakari") as execute:
+            execute("SET autocommit = 1")
+            while not stop.wait(random.uniform(0, 0.03)):
+                with contextlib.suppress(pymysql.OperationalError):  # it lost the conflict
+                    execute("UPDATE masakari_c_lock SET turn = turn + 1 WHERE id = 1")
+
+    thread = threading.Thread(target=write)
+    thread.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join()
+
+
+@pytest.mark.full
+def test_a_write_that_is_aborted_while_it_prepares_a_statement_is_run_again():
+    """The moment is left to chance here; test_database_faults.py tries each one."""
+    names = [f"h{number}" for number in range(300)]
+    with Galera(2) as cluster, ModelNova(hosts=names) as nova, Services() as site:
+        first, second = cluster.nodes
+        first.create("masakari")
+        use_model(site, nova, first.url("masakari"))
+        site.options["database"]["sqlite_busy_timeout"] = 60
+        site.db_sync()
+        site.api()
+        segment, _ = site.rest.segment_with_host(names[0])
+        second.sql("SET wsrep_sync_wait = 15; SELECT 1 FROM masakari.hosts")
+        statuses = collections.Counter()
+        with taking_turns(second), first.rows("mysql") as execute:
+            for name in names[1:]:
+                execute("KILL USER masakari")  # a new connection prepares each statement
+                statuses[site.rest.call("POST", f"/segments/{segment}/hosts", {"host": {
+                    "name": name, "type": "KVM", "control_attributes": "none"}}, timeout=90)[0]] += 1
+        print(conflicts(cluster), statuses)
+        assert statuses == {201: len(names) - 1} and conflicts(cluster) > 0
+        assert sorted(first.sql("SELECT name FROM masakari.hosts")) == sorted(zip(names))
+
+
 def test_writers_on_two_nodes_and_the_death_of_one():
     with Galera(2) as cluster, ModelNova(hosts=["h1"]) as nova, contextlib.ExitStack() as stack:
         first, second = cluster.nodes
@@ -55,10 +105,10 @@ def test_writers_on_two_nodes_and_the_death_of_one():
                    TIMEOUT, "the user of the database on the second node")
         sync_at_once(sites)
         sites[1].db_sync()
-        sites[0].api()
-        # Before the other writers start, as a write may wait only one second for theirs.
+        for site in sites:
+            site.api()
+        # Before the engines start, as a write may wait only one second for theirs.
         sites[0].rest.segment_with_host("h1")
-        sites[1].api()
         engines = [site.engine() for site in sites]
         with Load([site.rest for site in sites], nova, threads=4) as load:
             wait_until(lambda: conflicts(cluster) > 10 and engines_at_work(second) == 2, TIMEOUT,

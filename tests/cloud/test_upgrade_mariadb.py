@@ -34,7 +34,8 @@ def test_a_half_done_recovery_is_finished_once(release, server, kind, label, fau
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("check", [upgrade.check_old_api, upgrade.check_retry])
+@pytest.mark.parametrize("check", [upgrade.check_old_api, upgrade.check_stays_off,
+                                   upgrade.check_retry])
 def test_an_upgrade(release, server, check):
     with ModelNova() as nova, Upgrade(nova, release, server) as site:
         check(site)
@@ -84,7 +85,7 @@ class Interrupter(Relay):
         self.has_client = threading.Event()
         self._seen = set()
 
-    def _changed(self, data):
+    def _changed(self, data, _server):
         if len(data) < 5 or data[3] != 0 or data[4] not in (COM_QUERY, COM_STMT_PREPARE):
             return data
         statements = data[5:].split(b";\n")

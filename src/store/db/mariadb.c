@@ -330,19 +330,17 @@ exists(G_GNUC_UNUSED const char *location, bool *ret, G_GNUC_UNUSED GError **err
 static bool
 begin(MskDb *db, bool write, GError **error)
 {
-    ((Mariadb *) db)->has_turn = false;
     return msk_mariadb_script(db, write ? "START TRANSACTION" : "START TRANSACTION READ ONLY",
                               error);
 }
 
-/* Uses the status in the server's last response. */
-static bool
-check_in_transaction(Mariadb *self, GError **error)
+bool
+msk_mariadb_check_turn(Mariadb *self, GError **error)
 {
     unsigned status = 0;
 
     (void) mariadb_get_infov(&self->handle, MARIADB_CONNECTION_SERVER_STATUS, &status);
-    if ((status & SERVER_STATUS_IN_TRANS) != 0) {
+    if (!self->has_turn || (status & SERVER_STATUS_IN_TRANS) != 0) {
         return true;
     }
     self->db.broken = true;
@@ -388,7 +386,7 @@ begin_turn(MskDb *db, int64_t writer, int64_t *ret_kept, GError **error)
     return msk_mariadb_script(
                db, "START TRANSACTION; UPDATE masakari_c_lock SET turn = turn + 1 WHERE id = 1",
                error) &&
-           check_in_transaction(self, error) && check_locked(self, error) &&
+           msk_mariadb_check_turn(self, error) && check_locked(self, error) &&
            (ret_kept == NULL ||
             msk_db_number(db, "SELECT turn FROM masakari_c_lock WHERE id = ? FOR UPDATE",
                           MSK_DB_ARGS(MSK_DB_I(writer)), ret_kept, error) >= 0);
@@ -404,7 +402,7 @@ keep_token(MskDb *db, int64_t writer, int64_t token, GError **error)
         ", %" G_GINT64_FORMAT ", UTC_TIMESTAMP())",
         writer, token);
 
-    return msk_mariadb_script(db, sql, error) && check_in_transaction((Mariadb *) db, error) &&
+    return msk_mariadb_script(db, sql, error) && msk_mariadb_check_turn((Mariadb *) db, error) &&
            (token > 1 || msk_mariadb_script(db,
                                             "DELETE FROM masakari_c_lock WHERE id > 1 AND "
                                             "wrote_at < UTC_TIMESTAMP() - INTERVAL 1 DAY",
@@ -416,10 +414,11 @@ commit(MskDb *db, GError **error)
 {
     Mariadb *self = (Mariadb *) db;
 
-    /* The server accepts a COMMIT without a transaction. Schema changes commit implicitly. */
-    if (self->has_turn && !check_in_transaction(self, error)) {
+    /* The server accepts a COMMIT without a transaction. */
+    if (!msk_mariadb_check_turn(self, error)) {
         return false;
     }
+    self->has_turn = false;
     if (msk_mariadb_script(db, "COMMIT", error)) {
         return true;
     }
@@ -431,6 +430,7 @@ commit(MskDb *db, GError **error)
 static void
 rollback(MskDb *db)
 {
+    ((Mariadb *) db)->has_turn = false;
     if (!db->broken && !msk_mariadb_script(db, "ROLLBACK", NULL)) {
         db->broken = true;
     }

@@ -23,13 +23,17 @@ typedef struct {
     char *name;      /* of the place, for messages */
     int64_t changes; /* of the last statement without rows */
     int64_t last_id; /* the same */
-    bool has_turn;   /* its transaction was begun by begin_turn() */
+    bool has_turn;   /* from begin_turn() until the transaction is committed or rolled back */
 } Mariadb;
 
 /** msk_mariadb_fail: @number, @detail: of the client library. Marks the connection as msk_db's
  *  fields broken and again say. */
 void msk_mariadb_fail(Mariadb *self, unsigned number, const char *detail, const char *doing,
                       GError **error);
+
+/** msk_mariadb_check_turn: fails if the server's last response shows that a writer's transaction
+ *  has ended by itself. The work can then be run again. */
+bool msk_mariadb_check_turn(Mariadb *self, GError **error);
 
 /* As in MskDbDriver. */
 bool msk_mariadb_script(MskDb *db, const char *sql, GError **error);

@@ -63,6 +63,16 @@ msk_mariadb_finalize(void *native)
     g_free(self);
 }
 
+/* MariaDB answers a prepare before it notices that Galera has aborted the transaction meanwhile. It
+ * then rolls back and never reports that, so the next statement would run without the transaction
+ * and commit by itself. Only the status of a further response shows it. */
+static bool
+check_turn_after_prepare(Mariadb *connection, GError **error)
+{
+    return !connection->has_turn || (msk_mariadb_script(&connection->db, "DO 0", error) &&
+                                     msk_mariadb_check_turn(connection, error));
+}
+
 void *
 msk_mariadb_prepare(MskDb *db, const char *sql, GError **error)
 {
@@ -74,6 +84,10 @@ msk_mariadb_prepare(MskDb *db, const char *sql, GError **error)
     g_assert(self->handle != NULL); /* fails only without memory */
     if (mysql_stmt_prepare(self->handle, sql, strlen(sql)) != 0) {
         fail(db, self, "cannot prepare a command", error);
+        msk_mariadb_finalize(self);
+        return NULL;
+    }
+    if (!check_turn_after_prepare(connection, error)) {
         msk_mariadb_finalize(self);
         return NULL;
     }

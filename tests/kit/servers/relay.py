@@ -119,9 +119,10 @@ class Relay:
                         if found and trigger in data:
                             self._hit(server, data)
                             return
-                    key.data.sendall(self._changed(data) if key.fileobj is client else data)
+                    key.data.sendall(self._changed(data, server) if key.fileobj is client else data)
 
-    def _changed(self, data):
+    def _changed(self, data, _server):
+        """What is sent for a client's `data`. A subclass may first talk to the server itself."""
         with self._lock:
             if not self._change or self._change[0] not in data:
                 return data
