@@ -65,6 +65,10 @@ export const COMMANDS = {
     "host power-on": {
         label: "Power on", rule: "hosts:power-on", route: "hosts/{host}/power-on",
         effect: "The engine powers this host on through its fence device.", hasPreview: true },
+    "reboot forget": {
+        label: "Forget", rule: "hosts:reboot", route: "hosts/{host}/reboot/forget",
+        effect: "The rolling reboot forgets this host, so the next run begins anew with it. If " +
+            "the host is on maintenance, it stays so until you return it to service." },
     "recovery release": {
         label: "Release", rule: "recovery:release", route: "hosts/{host}/release",
         effect: "The storm, storage and rate gates no longer hold this host. It is powered off " +

@@ -12,8 +12,8 @@ if get_option('console')
   console_inputs = files(
     'api.js', 'commands.js', 'console.css', 'dialog.js', 'dom.js', 'feed.js', 'forecast.js',
     'format.js', 'icon.svg', 'index.html', 'main.js', 'pages/history.js', 'pages/host.js',
-    'pages/overview.js', 'pages/protection.js', 'pages/recoveries.js', 'remedies.js',
-    'sign-in.js', 'tiles.js', 'timeline.js', 'widgets.js')
+    'pages/overview.js', 'pages/protection.js', 'pages/recoveries.js', 'reboots.js',
+    'remedies.js', 'sign-in.js', 'tiles.js', 'timeline.js', 'widgets.js')
 endif
 
 console_files = custom_target('console-files', output: 'console_files.c',

@@ -70,6 +70,15 @@ interface Pause {
     until: Time | null;
 }
 
+/** The turn of a host in a rolling reboot. */
+interface Reboot {
+    host: string;
+    stage: "draining" | "drained" | "returning" | "done";
+    since: Time;
+    user: string;
+    stalled: boolean;
+}
+
 interface Summary {
     time: Time;
     backend: "nova" | "libvirt";
@@ -86,6 +95,7 @@ interface Summary {
     segments: Segment[];
     pauses: Pause[];
     work: Work[];
+    reboots: Reboot[];
     recoveries: number;
 }
 

@@ -141,7 +141,7 @@ class Reboots(List):
     """Show how far a rolling reboot has got"""
     route = member = "reboots"
     options = (SEGMENT,)
-    columns = ("host", "stage", "since", "user")
+    columns = ("host", "stage", "since", "user", "stalled")
 
 
 class WorkList(List):

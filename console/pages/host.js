@@ -7,6 +7,7 @@ import { h } from "../dom.js";
 import { Feed, WorkFeed } from "../feed.js";
 import { LiveFeed, drawInstances, instanceName, isExcluded, loadButton } from "../forecast.js";
 import { count, moment, number, words } from "../format.js";
+import { drawReboots } from "../reboots.js";
 import { drawFinding, drawRemedy, repeats } from "../remedies.js";
 import { drawFailure, drawWork, recentWork } from "../timeline.js";
 import {
@@ -174,6 +175,7 @@ export function openHost({ name: host = "" }) {
             drawHeading(now, summary),
             drawWait(now),
             drawFindings(now),
+            drawReboots(summary, now.name),
             Boolean(outages.data?.failures.length || planned.data?.length || outages.error) &&
                 section("Recoveries and planned work",
                     h("a", { href: address("recoveries", { host, since: "30d" }) }, "Earlier"),

@@ -5,6 +5,7 @@ import { queryText } from "../api.js";
 import { h } from "../dom.js";
 import { Feed, WorkFeed, summaryFeed } from "../feed.js";
 import { count, countHosts, findingTitle, number } from "../format.js";
+import { drawReboots } from "../reboots.js";
 import { drawRemedy } from "../remedies.js";
 import { MAX_NAMED, drawHosts } from "../tiles.js";
 import { drawFailure, drawWork, recentWork } from "../timeline.js";
@@ -137,6 +138,7 @@ export function openOverview(query) {
                 drawAnswer("What needs you?", whatNeedsYou(summary), address("", { needs: "all" })),
                 drawAnswer("Are you protected?", howProtected(summary), address("protection"))),
             drawNeeds(summary, query.needs === "all"),
+            drawReboots(summary),
             // Many hosts would push a running recovery out of sight.
             countHosts(summary) > MAX_NAMED && query.segment === undefined
                 ? [drawRecent(), drawHosts(summary, filter)]

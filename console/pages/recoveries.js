@@ -6,6 +6,7 @@ import { h } from "../dom.js";
 import { Feed, WorkFeed } from "../feed.js";
 import { LiveFeed, loadButton } from "../forecast.js";
 import { count } from "../format.js";
+import { drawReboots } from "../reboots.js";
 import { drawFailure, drawWork, recentWork } from "../timeline.js";
 import { PERIODS, fed, filters, nothing, pager, section } from "../widgets.js";
 
@@ -47,9 +48,10 @@ export function openRecoveries(query) {
     return {
         title: "Recoveries",
         feeds: isSearch ? [] : hasWork ? [outages, planned] : [outages],
-        draw: () => [
+        draw: (summary) => [
             h("h1", null, "Recoveries and planned work"),
             filters("recoveries", FILTERS, values),
+            hasWork && drawReboots(summary, host),
             drawPlanned("Planned work", true),
             section("Failures", drawRefresh(), fed(outages, (answer) => [
                 isSearch && answer.hosts_not_counted > 0 && h("p.notice.held", null,

@@ -16,6 +16,7 @@ from kit.pacemaker.fencing import write_devices
 from kit.product.findings import check_in
 from kit.product.recovery_site import Site
 from kit.servers.bmc import Bmc, Chassis
+from kit.upgrades.upgrade import transaction
 
 OPERATOR = "alice"
 
@@ -83,6 +84,11 @@ class Cloud(contextlib.ExitStack):
             self.bmcs[host].close()
         self.nova.kill_host(host, ago_s=90)
         return self.site.report(host)
+
+    def age_reboots(self):
+        """The rolling reboot has rested for two hours."""
+        with transaction(self.services) as execute:
+            execute("UPDATE masakari_c_reboots SET changed_at = changed_at - 7200000000")
 
     def view(self, path):
         """The answer of a route below /ops/v1."""

@@ -129,3 +129,23 @@ def test_a_drain_shows_its_plan_and_then_its_progress(tab, cloud):
     tab.press("Return to service", "dialog")
     tab.wait_dialog("done")
     assert cloud.host("cmp1")["state"] == "in_service"
+
+
+def test_a_rolling_reboot_is_shown_while_it_runs_and_when_it_has_stopped(tab, cloud):
+    tab.open(cloud.url, cloud.token)
+    tab.wait_answers("Nothing", "Nothing", "Yes")
+    assert tab.texts(".reboot") == []
+    cloud.services.manage("reboot", "begin", "cmp1")
+    tab.wait_text(".reboot", "under way", "cmp1", "being drained")
+    cloud.services.manage("host", "drain", "cmp1")
+    cloud.services.manage("reboot", "begin", "cmp1")
+    tab.wait_text(".reboot", "under way", "drained, to be rebooted")
+    assert tab.texts(".need") == []
+
+    cloud.age_reboots()
+    tab.wait_text(".reboot", "interrupted")
+    tab.wait_text(".need", "has stopped at host cmp1", "masakari-manage reboot forget cmp1")
+    tab.press("Forget", ".need")
+    tab.press("Forget", "dialog")
+    assert "cmp1 stays on maintenance" in tab.wait_dialog("done")
+    tab.wait(lambda: not tab.texts(".reboot, .need"), "the run to be gone")

@@ -7,6 +7,7 @@
 #include "engine/host/liveness.h"
 #include "operate/views/actions.h"
 #include "operate/views/outages.h"
+#include "operate/views/reboots.h"
 
 /* All but the kind and the title are (nullable). */
 typedef struct {
@@ -139,6 +140,27 @@ add_hosts_to_return(Search *self)
     }
 }
 
+/* Such a host stays out of service, and no other of its segment gets its turn. */
+static void
+add_stalled_reboots(Search *self, const GPtrArray *reboots)
+{
+    for (unsigned i = 0; i < reboots->len; i++) {
+        const MskReboot *one = g_ptr_array_index(reboots, i);
+
+        if (one->stage == MSK_REBOOT_DONE ||
+            !msk_reboot_is_stalled(one, reboots, self->view->overview.work)) {
+            continue;
+        }
+        g_autofree char *name = msk_quoted(one->host);
+        g_autofree char *title = g_strdup_printf("The rolling reboot has stopped at host %s", name);
+        g_autofree char *command = g_strdup_printf("masakari-manage reboot forget %s", name);
+
+        add(self, (Need){"host", MSK_FINDING_WARNING, title,
+                         .advice = "Run its playbook again to continue. To end it instead",
+                         .command = command, .host = one->host, .since_us = one->since.wall_us});
+    }
+}
+
 /* These findings say what the failure of their host says. */
 static bool
 repeats_host(const Search *self, const MskFinding *finding)
@@ -193,7 +215,7 @@ add_findings(Search *self, const GPtrArray *findings, MskFindingLevel level)
 }
 
 MskNeeds
-msk_needs_find(const MskHostsView *view, const GPtrArray *findings)
+msk_needs_find(const MskHostsView *view, const GPtrArray *findings, const GPtrArray *reboots)
 {
     g_autoptr(GHashTable) records = g_hash_table_new(g_str_hash, g_str_equal);
     Search search = {
@@ -209,6 +231,7 @@ msk_needs_find(const MskHostsView *view, const GPtrArray *findings)
     add_failures(&search, MSK_FINDING_PROBLEM);
     add_findings(&search, findings, MSK_FINDING_PROBLEM);
     add_hosts_to_return(&search);
+    add_stalled_reboots(&search, reboots);
     add_findings(&search, findings, MSK_FINDING_WARNING);
     return search.needs;
 }

@@ -15,7 +15,8 @@ typedef struct {
 #define MSK_MAX_NEEDS 50
 
 /** msk_needs_find: @view: with its history; it outlives the result.
- *  @findings: (element-type MskFinding) the gravest first. */
-MskNeeds msk_needs_find(const MskHostsView *view, const GPtrArray *findings);
+ *  @findings: (element-type MskFinding) the gravest first. @reboots: of msk_store_reboots(). */
+MskNeeds msk_needs_find(const MskHostsView *view, const GPtrArray *findings,
+                        const GPtrArray *reboots);
 void msk_needs_clear(MskNeeds *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskNeeds, msk_needs_clear)

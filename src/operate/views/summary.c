@@ -6,6 +6,7 @@
 #include "engine/host/liveness.h"
 #include "operate/views/needs.h"
 #include "operate/views/pauses.h"
+#include "operate/views/reboots.h"
 #include "operate/views/work.h"
 #include "store/tables/segment_rows.h"
 
@@ -262,14 +263,16 @@ msk_view_summary(const MskViewQuery *query, GError **error)
     g_auto(MskHostsView) view = {0};
     g_auto(MskFindingsView) findings = {0};
     g_autoptr(GPtrArray) segments = NULL;
+    g_autoptr(GPtrArray) reboots = NULL;
 
     if (!msk_hosts_view_read(&stored, &view, error) ||
         !msk_findings_view_read(&stored, &findings, error) ||
+        msk_store_reboots(query->store, &reboots, error) != MSK_STORE_DONE ||
         msk_store_segment_list(query->store, &MSK_SEGMENT_FILTER_ANY, &by_name, &segments, error) !=
             MSK_STORE_DONE) {
         return NULL;
     }
-    g_auto(MskNeeds) needs = msk_needs_find(&view, findings.findings);
+    g_auto(MskNeeds) needs = msk_needs_find(&view, findings.findings, reboots);
     MskHistoryTotals totals = msk_history_totals(view.history);
     json_t *states = json_object();
     json_t *work = json_array();
@@ -280,14 +283,14 @@ msk_view_summary(const MskViewQuery *query, GError **error)
     for (unsigned i = 0; i < view.overview.work->len; i++) {
         msk_json_push(work, msk_view_work_json(g_ptr_array_index(view.overview.work, i)));
     }
-    return json_pack("{s:o, s:s, s:i, s:b, s:o, s:O, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:i}",
-                     "time", msk_json_time(now_us), "backend",
-                     msk_config_string(query->config, "DEFAULT", "compute_driver"), "engines",
-                     view.n_engines, "findings_current", view.basis.are_current, "down",
-                     describe_down(&view), "needs", needs.list, "needs_total", needs.n,
-                     "protection", describe_protection(&view), "findings",
-                     count_findings(findings.findings), "states", states, "segments",
-                     describe_segments(&view, segments, &needs), "pauses",
-                     msk_pauses_json(view.overview.pauses), "work", work, "recoveries",
-                     totals.n_results[MSK_ENTRY_NEEDS_OPERATOR] + totals.n_results[MSK_ENTRY_OPEN]);
+    return json_pack(
+        "{s:o, s:s, s:i, s:b, s:o, s:O, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:i}", "time",
+        msk_json_time(now_us), "backend",
+        msk_config_string(query->config, "DEFAULT", "compute_driver"), "engines", view.n_engines,
+        "findings_current", view.basis.are_current, "down", describe_down(&view), "needs",
+        needs.list, "needs_total", needs.n, "protection", describe_protection(&view), "findings",
+        count_findings(findings.findings), "states", states, "segments",
+        describe_segments(&view, segments, &needs), "pauses", msk_pauses_json(view.overview.pauses),
+        "work", work, "reboots", msk_reboots_json(reboots, view.overview.work, NULL), "recoveries",
+        totals.n_results[MSK_ENTRY_NEEDS_OPERATOR] + totals.n_results[MSK_ENTRY_OPEN]);
 }

@@ -9,9 +9,12 @@ static void
 add_reboot(MskTable *table, const json_t *row)
 {
     g_autofree char *since = msk_moment_at(row, "since");
+    g_autofree char *stage =
+        g_strconcat(msk_text_at(row, "stage"),
+                    json_is_true(json_object_get(row, "stalled")) ? " (stalled)" : "", NULL);
 
-    msk_table_add_row(table, (const char *[]){msk_text_at(row, "host"), msk_text_at(row, "stage"),
-                                              since, msk_text_at(row, "user")});
+    msk_table_add_row(
+        table, (const char *[]){msk_text_at(row, "host"), stage, since, msk_text_at(row, "user")});
 }
 
 bool
