@@ -24,7 +24,7 @@ HISTORY_DAYS = 60  # `db purge` removes the older half
 HOST_FAILURE_EVERY = 50  # the other old notifications are about instances
 # The columns by which a row belongs to a notification, or to another row that does.
 LINKS = ("notification_uuid", "parent_uuid", "vmove_uuid", "uuid")
-NO_HISTORY = ("masakari_c_host_states",)
+NO_HISTORY = ("masakari_c_host_states", "masakari_c_wishes")  # one row for each host or instance
 DATETIMES = ("created_at", "updated_at", "generated_time", "start_time", "end_time")
 DAY_US = 86400 * 10**6
 HELD = 100
