@@ -5,6 +5,7 @@ import collections
 import contextlib
 import random
 import threading
+import time
 
 import pymysql
 import pytest
@@ -46,25 +47,10 @@ def engines_at_work(node):
                         "masakari")[0][0])
 
 
-@contextlib.contextmanager
-def taking_turns(node):
-    """Takes the writers' lock at random moments, as every write of a program does."""
-    stop = threading.Event()
-
-    def write():
-        with node.rows("masakari") as execute:
-            execute("SET autocommit = 1")
-            while not stop.wait(random.uniform(0, 0.03)):
-                with contextlib.suppress(pymysql.OperationalError):  # it lost the conflict
-                    execute("UPDATE masakari_c_lock SET turn = turn + 1 WHERE id = 1")
-
-    thread = threading.Thread(target=write)
-    thread.start()
-    try:
-        yield
-    finally:
-        stop.set()
-        thread.join()
+def take_turn(execute):
+    """What every write of a program does, and what aborts the writer of another node."""
+    with contextlib.suppress(pymysql.OperationalError):  # it has lost the conflict
+        execute("UPDATE masakari_c_lock SET turn = turn + 1 WHERE id = 1")
 
 
 @pytest.mark.full
@@ -75,17 +61,25 @@ def test_a_write_that_is_aborted_while_it_prepares_a_statement_is_run_again():
         first, second = cluster.nodes
         first.create("masakari")
         use_model(site, nova, first.url("masakari"))
-        site.options["database"]["sqlite_busy_timeout"] = 60
         site.db_sync()
         site.api()
         segment, _ = site.rest.segment_with_host(names[0])
-        second.sql("SET wsrep_sync_wait = 15; SELECT 1 FROM masakari.hosts")
-        statuses = collections.Counter()
-        with taking_turns(second), first.rows("mysql") as execute:
+        statuses, took_s = collections.Counter(), 0
+        with first.rows("mysql") as on_first, second.rows("mysql") as on_second:
+            for execute in on_first, on_second:
+                execute("SET autocommit = 1, wsrep_sync_wait = 15")
+            on_second("SELECT 1 FROM masakari.hosts")
+            on_second("USE masakari")
             for name in names[1:]:
-                execute("KILL USER masakari")  # a new connection prepares each statement
+                on_first("SELECT 1 FROM masakari.masakari_c_lock")
+                on_first("KILL USER masakari")  # a new connection prepares each statement
+                other = threading.Timer(random.uniform(0, took_s), take_turn, [on_second])
+                other.start()
+                start = time.monotonic()
                 statuses[site.rest.call("POST", f"/segments/{segment}/hosts", {"host": {
-                    "name": name, "type": "KVM", "control_attributes": "none"}}, timeout=90)[0]] += 1
+                    "name": name, "type": "KVM", "control_attributes": "none"}})[0]] += 1
+                took_s = min(time.monotonic() - start, 0.2)
+                other.join()
         print(conflicts(cluster), statuses)
         assert statuses == {201: len(names) - 1} and conflicts(cluster) > 0
         assert sorted(first.sql("SELECT name FROM masakari.hosts")) == sorted(zip(names))
