@@ -261,6 +261,7 @@ static const Kind kinds[] = {
     {"release", BOTH, operator_releases, .weight = 1, .traits = SIM_REACTION},
     {"return", BOTH, operator_returns, .weight = 1, .traits = SIM_REACTION},
     {"drain", BOTH, operator_drains, .weight = 6},
+    {"drain-with-choices", BOTH, operator_drains_with_choices, .weight = 4},
     {"retry", BOTH, operator_retries, .weight = 2, .traits = SIM_REACTION},
     {"cancel", BOTH, operator_cancels, .weight = 2, .traits = SIM_REACTION},
     {"purge", BOTH, operator_purges, .weight = 2, .traits = SIM_REACTION},

@@ -137,6 +137,7 @@ void operator_confirms_off(SimHost *host);
 void operator_releases(SimHost *host);
 void operator_returns(SimHost *host);
 void operator_drains(SimHost *host);
+void operator_drains_with_choices(SimHost *host);
 void operator_retries(SimHost *host);
 void operator_cancels(SimHost *host);
 void operator_gives_up(SimHost *host);

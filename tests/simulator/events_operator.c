@@ -399,19 +399,39 @@ is_on_maintenance(const SimHost *host)
     return record != NULL && record->wish.maintenance;
 }
 
-void
-operator_drains(SimHost *host)
+static bool
+may_drain(const SimHost *host)
+{
+    return !is_removed(host) && !host->reserved && host->holds_us[SIM_HOLD_MAINTENANCE] == 0;
+}
+
+/* The command waits for the monitors first, and then also ends a maintenance that was set
+ * meanwhile. */
+static bool
+move_back(SimHost *host)
+{
+    bool is_ordered = sim_move_back(host);
+
+    if (!is_on_maintenance(host)) {
+        sim_hold(host, SIM_HOLD_MAINTENANCE, false);
+    }
+    return is_ordered;
+}
+
+static void
+drain_and_return(SimHost *host, bool may_stop)
 {
     SimServer *busy = chance(0.2) ? any_server() : NULL;
 
-    if (is_removed(host) || host->reserved || host->holds_us[SIM_HOLD_MAINTENANCE] != 0 ||
-        !sim_drain(host)) {
+    if (!may_drain(host) || !sim_drain(host)) {
         return;
     }
+    host->is_drained_by_stops = may_stop;
     if (busy != NULL) {
         busy->never_converges = true;
     }
     disturb_work(host);
+    host->is_drained_by_stops = false;
     if (busy != NULL) {
         busy->never_converges = false;
     }
@@ -423,11 +443,39 @@ operator_drains(SimHost *host)
     sim_hold(host, SIM_HOLD_MAINTENANCE, true);
     let_time_pass(host);
     sim_hold(host, SIM_HOLD_MAINTENANCE, false);
-    if (host->disabled_by_operator_us == 0 && !host->off && sim_move_back(host)) {
+    if (host->disabled_by_operator_us == 0 && !host->off && move_back(host)) {
         disturb_work(host);
     } else if (is_on_maintenance(host) && host->holds_us[SIM_HOLD_MAINTENANCE] == 0) {
         (void) set_maintenance(host, BY_MANAGE, false); /* or it was removed */
         host->was_cleared = true;
+    }
+}
+
+void
+operator_drains(SimHost *host)
+{
+    drain_and_return(host, false);
+}
+
+void
+operator_drains_with_choices(SimHost *host)
+{
+    static const struct {
+        const char *word;
+        bool may_stop;
+    } choices[] = {{"move-stopped", false},
+                   {"method=leave", false},
+                   {"method=cold", true},
+                   {"method=stop", true}};
+    int which = g_rand_int_range(dice, 0, G_N_ELEMENTS(choices));
+    g_autofree char *target = g_strconcat("target=", other_host()->name, NULL);
+
+    if (may_drain(host)) {
+        sim_choose(choices[which].word);
+        if (chance(0.3)) {
+            sim_choose(target);
+        }
+        drain_and_return(host, choices[which].may_stop);
     }
 }
 

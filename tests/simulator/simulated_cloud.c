@@ -186,7 +186,7 @@ sim_is_right(const SimServer *server)
     case SIM_WISH_DELETED:
         return true;
     case SIM_WISH_OTHER:
-        return !server->host->off;
+        return !server->host->off || server->vm_state == MSK_VM_DELETED;
     }
     g_assert_not_reached();
 }
@@ -929,6 +929,12 @@ cold_migrate_later(void *data)
     if (!wait_for_compute(job, cloud.evacuation_us)) {
         return;
     }
+    if (!can_work(job->target)) {
+        server->claimed = NULL;
+        last_action(server)->failed = true;
+        end_task(server, server->vm_state);
+        return;
+    }
     end_process(server);
     sim_log("%s is cold-migrated to %s", server->uuid, job->target->name);
     server->host = job->target;
@@ -942,6 +948,12 @@ cold_migrate_later(void *data)
 }
 
 static bool
+may_be_stopped_by_drain(const SimServer *server)
+{
+    return server->may_be_stopped || server->host->is_drained_by_stops;
+}
+
+static bool
 cold_migrate(SimServer *server, SimHost *wanted, GError **error)
 {
     SimHost *target = choose_host(server, wanted);
@@ -950,7 +962,7 @@ cold_migrate(SimServer *server, SimHost *wanted, GError **error)
         (server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_STOPPED)) {
         return refuse(error, MSK_ERROR_CONFLICT, "it cannot be migrated in its present state");
     }
-    if (server->copies != 0 && !server->may_be_stopped) {
+    if (server->copies != 0 && !may_be_stopped_by_drain(server)) {
         sim_fail("request to cold-migrate %s, which no plan has shown", server->uuid);
     }
     record(server, "migrate", true, true);
@@ -974,16 +986,22 @@ confirm_migration(SimServer *server, GError **error)
     return true;
 }
 
-void
-sim_follow_drain(SimServer *server, bool is_start)
+bool
+sim_follow_drain(SimServer *server, const MskComputeCall *call, bool is_start)
 {
+    if (call->request_id != NULL) { /* of a recovery */
+        return false;
+    }
     if (is_start && server->is_stopped_by_drain) {
-        server->wish = SIM_WISH_ON;
+        server->wish = server->wish == SIM_WISH_OFF ? SIM_WISH_ON : server->wish;
         server->is_stopped_by_drain = false;
-    } else if (!is_start && server->may_be_stopped && server->wish == SIM_WISH_ON) {
+        return true;
+    }
+    if (!is_start && may_be_stopped_by_drain(server) && server->wish == SIM_WISH_ON) {
         server->wish = SIM_WISH_OFF;
         server->is_stopped_by_drain = true;
     }
+    return false;
 }
 
 bool
@@ -1217,9 +1235,10 @@ request(MskComputeCall *call, Request *request, GError **error)
     const char *whom = request->server != NULL ? request->server->uuid : request->host->name;
     g_autofree char *what = g_strdup_printf("%s %s", names[request->what], whom);
 
-    if (request->server != NULL && (request->what == STOP || request->what == START)) {
-        sim_follow_drain(request->server, request->what == START);
-    }
+    bool is_ordered = request->server != NULL &&
+                      (request->what == STOP || request->what == START) &&
+                      sim_follow_drain(request->server, call, request->what == START);
+
     if (request->server != NULL && request->what == EVACUATE) {
         if (request->server->is_evacuation_lost) {
             request->server->lost_on = request->server->claimed;
@@ -1228,7 +1247,7 @@ request(MskComputeCall *call, Request *request, GError **error)
             request->server->has_lost_evacuation || request->server->is_evacuation_lost;
         check_act(request->server->has_lost_evacuation ? SIM_ACT_EVACUATE_AGAIN : SIM_ACT_EVACUATE,
                   request->server->host);
-    } else if (request->server != NULL &&
+    } else if (request->server != NULL && !is_ordered &&
                ((request->what == STOP && request->server->wish == SIM_WISH_ON) ||
                 (request->what == START && request->server->wish != SIM_WISH_OFF))) {
         /* Only a stop takes Nova's record of a server that is off out of a late target's error. */

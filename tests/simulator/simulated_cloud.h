@@ -74,7 +74,9 @@ typedef struct SimHost {
     int64_t answers_since_us;        /* the engines can see signs of life, without a break */
     bool may_be_cancelled;           /* that lasts, unless an engine has found it alive since */
     bool was_cancelled;              /* the operator has ended a recovery of it, or removed it */
-    bool was_cleared; /* the operator has put it in service, and left Nova as it was */
+    bool was_cleared;         /* the operator has put it in service, and left Nova as it was */
+    bool is_drained_by_stops; /* by the operator's choice, so also instances that no plan has shown
+                               */
 } SimHost;
 
 /* What its owner wants a server to be. */
@@ -314,8 +316,9 @@ bool sim_is_copying(const SimServer *server);
 /** sim_copy_progress: of a live migration that runs. */
 MskMigrationProgress sim_copy_progress(const SimServer *server);
 /** sim_follow_drain: before an engine's request. While a drain that may do so keeps the server off,
- *  that counts as its wish. */
-void sim_follow_drain(SimServer *server, bool is_start);
+ *  that counts as its wish. Returns: whether this is the start that the operator's work includes.
+ */
+bool sim_follow_drain(SimServer *server, const MskComputeCall *call, bool is_start);
 /** sim_migrate_without_task: as after a restart of nova-compute; it begins after 40 s. */
 void sim_migrate_without_task(SimServer *server, SimHost *target);
 

@@ -585,10 +585,16 @@ request(MskComputeCall *call, Request request, GError **error)
     g_autofree char *what = g_strdup_printf("%s %s on %s", names[request.what],
                                             request.server->uuid, request.host->name);
 
-    if (request.what == SHUT_DOWN || request.what == START) {
-        sim_follow_drain(request.server, request.what == START);
+    bool is_ordered = (request.what == SHUT_DOWN || request.what == START) &&
+                      sim_follow_drain(request.server, call, request.what == START);
+
+    if (!is_ordered) {
+        check_wishes(&request);
+    } else if (request.host->full) {
+        sim_forget_wish(request.server, SIM_EXEMPT_REQUEST_FAILED);
+    } else {
+        request.server->unseen_us = sim_now_us(); /* as after `instance start` */
     }
-    check_wishes(&request);
     SimFault fault = sim_begin_call(what);
     g_autoptr(GError) reason = NULL;
     bool done = false;

@@ -162,6 +162,7 @@ sim_choose(const char *word)
 {
     const char *value = strchr(word, '=') != NULL ? strchr(word, '=') + 1 : NULL;
 
+    sim_log("the operator chooses %s", word);
     if (g_str_has_prefix(word, "method=")) {
         g_assert_true(msk_work_choices_parse_method(&choices, value, NULL));
     } else if (g_str_has_prefix(word, "unmovable=")) {
