@@ -61,7 +61,7 @@ MskReadiness
 msk_judge_monitors(const MskHostRecord *host, const MskSenders *senders, int64_t waited_us)
 {
     const MskSender *newest = find_newest(senders);
-    MskReadiness self = {MSK_READY};
+    MskReadiness self = {.state = MSK_READY};
 
     for (unsigned i = 0; i < senders->senders->len; i++) {
         const MskSender *monitor = g_ptr_array_index(senders->senders, i);

@@ -65,7 +65,7 @@ small_cloud_init(SmallCloud *self, GRand *random, int max_instances, int spare_p
         int64_t gib = sizes_gib[g_rand_int_range(random, 0, G_N_ELEMENTS(sizes_gib))];
         int group = g_rand_int_range(random, 0, 4 * N_GROUPS);
 
-        *instance = (MskInstance){.uuid = "abcdefghijklmnop" + i,
+        *instance = (MskInstance){.uuid = &"abcdefghijklmnop"[i],
                                   .size = (uint64_t) gib,
                                   .priority = g_rand_int_range(random, 0, 3),
                                   .is_exact = true};
