@@ -340,7 +340,7 @@ msk_mariadb_check_turn(Mariadb *self, GError **error)
     unsigned status = 0;
 
     (void) mariadb_get_infov(&self->handle, MARIADB_CONNECTION_SERVER_STATUS, &status);
-    if (!self->has_turn || (status & SERVER_STATUS_IN_TRANS) != 0) {
+    if ((status & SERVER_STATUS_IN_TRANS) != 0) {
         return true;
     }
     self->db.broken = true;
@@ -414,8 +414,8 @@ commit(MskDb *db, GError **error)
 {
     Mariadb *self = (Mariadb *) db;
 
-    /* The server accepts a COMMIT without a transaction. */
-    if (!msk_mariadb_check_turn(self, error)) {
+    /* The server accepts a COMMIT without a transaction. Schema changes commit implicitly. */
+    if (self->has_turn && !msk_mariadb_check_turn(self, error)) {
         return false;
     }
     self->has_turn = false;

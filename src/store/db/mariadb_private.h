@@ -31,8 +31,8 @@ typedef struct {
 void msk_mariadb_fail(Mariadb *self, unsigned number, const char *detail, const char *doing,
                       GError **error);
 
-/** msk_mariadb_check_turn: fails if the server's last response shows that a writer's transaction
- *  has ended by itself. The work can then be run again. */
+/** msk_mariadb_check_turn: fails unless the server's last response shows an open transaction.
+ *  The work can then be run again. */
 bool msk_mariadb_check_turn(Mariadb *self, GError **error);
 
 /* As in MskDbDriver. */
