@@ -151,11 +151,18 @@ const WORK_STATES = { open: ["running", "under way"], done: ["done", "done"],
 const STEP_TONES = { failed: "failed", ongoing: "running", done: "done", pending: "ignored",
                      skipped: "ignored" };
 
+/** @type {Partial<Record<WorkStep["action"], string>>} A live migration needs no word. */
+const ACTIONS = { cold_migrate: "cold", shut_down: "shutdown", power_off: "power-off",
+                  start: "start" };
+
 /** @param {WorkStep} step @returns {Bar} */
 function stepBar(step) {
     const isTimed = step.began_at && (step.state === "done" || step.state === "ongoing");
+    const action = ACTIONS[step.action];
 
-    return { label: instanceLabel(step.name, step.target), tone: STEP_TONES[step.state],
+    return { label: [instanceLabel(step.name, step.target),
+                     action !== undefined && h("small", null, ` (${action})`)],
+             tone: STEP_TONES[step.state],
              startMs: msOrNull(step.began_at), endMs: msOrNull(step.ended_at), note: step.message,
              result: isTimed ? null : step.action === "leave" ? "stays" : step.state };
 }

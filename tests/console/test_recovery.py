@@ -115,12 +115,16 @@ def test_a_drain_shows_its_plan_and_then_its_progress(tab, cloud):
     tab.wait_text("dialog[data-phase=asking]", "web", "db", "drain cmp1 --move-stopped")
     tab.fill(target="cmp3")
     tab.wait_text("dialog[data-phase=asking]", "web: will be migrated to cmp3")
+    tab.fill(instances="db=cold")
+    tab.wait_text("dialog[data-phase=asking]", "db: will be shut down and cold-migrated",
+                  "--instances db=cold")
     assert cloud.view("work")["work"] == []
     tab.fill(confirm="cmp1")
     tab.press("Drain", "dialog")
     tab.wait_dialog("done")
     tab.press("Close")
-    tab.wait_text(".work", "Drain of host cmp1", f"by {OPERATOR}", "2 of 2 instances done")
+    tab.wait_text(".work", "Drain of host cmp1", f"by {OPERATOR}", "2 of 2 instances done",
+                  "db → cmp3 (cold)")
     assert len(tab.texts(".work .bar")) == 2
     assert all(cloud.nova.servers[instance].host != "cmp1" for instance in cloud.instances)
     tab.wait_text("main", "The host's state has changed")

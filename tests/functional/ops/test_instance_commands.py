@@ -12,7 +12,7 @@ def carry_out(site, path, **body):
     assert code == 202, answer
     work = ops(site).until(answer["follow"], lambda one: one["work"]["state"] != "open")["work"]
     step, = work["steps"]
-    assert (work["state"], step["state"], work["user_reason"]) == ("done", "done", "rack move"), work
+    assert work["state"] == step["state"] == "done" and work["user_reason"] == "rack move", work
     return step["action"]
 
 
