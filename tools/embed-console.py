@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Write the console's files, and the modules of Preact, into a C file."""
+"""Write the console's files into a C file, with its modules and those of Preact joined into one."""
 
 import argparse
+import graphlib
 import hashlib
 import pathlib
 import posixpath
@@ -12,8 +13,10 @@ import sys
 TYPES = {".css": "text/css; charset=utf-8", ".html": "text/html; charset=utf-8",
          ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml",
          ".txt": "text/plain; charset=utf-8"}
-IMPORT = re.compile(r"""^(import\b[^;]*?from\s*)["'](\.[^"']*?)(?:\.js)?["']""", re.MULTILINE)
-NOTICE = "/* Preact, Copyright Jason Miller, under the MIT license; see LICENSE.txt. */\n"
+IMPORT = re.compile(r"""^import ([^;]*?) from ["'](\.[^"']*)["'];""", re.MULTILINE)
+EXPORT = re.compile(r"^export (async function|function|class|const) (\w+)", re.MULTILINE)
+PREACT = "preact/preact.js"
+NOTICE = "/* Preact, Copyright Jason Miller, under the MIT license; see preact/LICENSE.txt. */\n"
 
 
 def preact_sources(folder: pathlib.Path) -> dict[str, pathlib.Path]:
@@ -26,27 +29,46 @@ def preact_sources(folder: pathlib.Path) -> dict[str, pathlib.Path]:
     return sources
 
 
-def check_imports(files: dict[str, str]) -> None:
-    """A browser would show an empty page."""
-    for name, text in files.items():
-        for _, imported in IMPORT.findall(text) if name.endswith(".js") else []:
-            wanted = posixpath.normpath(posixpath.join(posixpath.dirname(name), imported)) + ".js"
-            if wanted not in files:
-                sys.exit(f"{name} imports {wanted}, which console/meson.build does not list")
+def join_preact(modules: dict[str, str]) -> str:
+    """Preact's modules import each other in circles, and so share one scope, as in its releases."""
+    parts = [IMPORT.sub("", text).replace("export default", f"const {pathlib.Path(name).stem} =")
+             for name, text in modules.items() if name != PREACT]
+    body = re.sub(r"^export ", "", "".join(parts), flags=re.MULTILINE)
+    return f"{NOTICE}{body}\nreturn {{ h, render }};\n"
+
+
+def as_function(name: str, text: str) -> tuple[str, list[str]]:
+    """The body of a function that returns a module's exports, and the modules that it needs."""
+    needed = []
+
+    def take(match: re.Match[str]) -> str:
+        needed.append(posixpath.normpath(posixpath.join(posixpath.dirname(name), match[2])))
+        return f'const {match[1].removeprefix("* as ")} = modules["{needed[-1]}"];'
+
+    body = EXPORT.sub(r"\1 \2", IMPORT.sub(take, text))
+    if unknown := re.search(r"^(import|export)\b.*", body, re.MULTILINE):
+        sys.exit(f"{name}: {sys.argv[0]} does not know this form: {unknown[0]}")
+    return f"{body}return {{ {', '.join(one for _, one in EXPORT.findall(text))} }};\n", needed
+
+
+def join(modules: dict[str, str]) -> str:
+    """All modules as one, because a request costs a browser more than the module that it gets."""
+    library = {name: text for name, text in modules.items() if name.startswith("preact/")}
+    bodies, needs = {PREACT: join_preact(library)}, {}
+    for name in sorted(modules.keys() - library.keys()):
+        bodies[name], needs[name] = as_function(name, modules[name])
+        for missing in set(needs[name]) - modules.keys():
+            sys.exit(f"{name} imports {missing}, which console/meson.build does not list")
+    return "export const modules = {};\n" + "".join(
+        f'\nmodules["{name}"] = (() => {{\n{bodies[name]}}})();\n'
+        for name in graphlib.TopologicalSorter(needs).static_order())
 
 
 def read(sources: dict[str, pathlib.Path]) -> dict[str, str]:
     """The files as a browser gets them."""
     files = {name: path.read_text(encoding="utf-8") for name, path in sources.items()}
-    modules = [name for name in files if name.endswith(".js")]
-    for name in modules:  # Preact's imports are written for a bundler, without ".js"
-        files[name] = IMPORT.sub(r'\1"\2.js"', files[name])
-    if files:
-        files["preact/preact.js"] = NOTICE + files["preact/preact.js"]
-        # Otherwise each level of imports would cost a round trip.
-        files["index.html"] = files["index.html"].replace("<!-- modules -->", "\n".join(
-            f'<link rel="modulepreload" href="{name}">' for name in modules))
-    return files
+    modules = {name: files.pop(name) for name in sources if name.endswith(".js")}
+    return {**files, "main.js": join(modules)} if modules else files
 
 
 def c_source(files: dict[str, str]) -> str:
@@ -75,7 +97,6 @@ def main() -> None:
     sources = {str(path.resolve().relative_to(args.root.resolve())): path for path in args.inputs}
     library = preact_sources(args.preact) if args.preact else {}
     files = read({**sources, **library})
-    check_imports(files)
     args.output.write_text(c_source(files), encoding="utf-8")
     args.depfile.write_text(f"{args.output}: " + " ".join(
         str(path).replace(" ", "\\ ") for path in library.values()) + "\n", encoding="utf-8")

@@ -139,7 +139,8 @@ def test_each_command_fits_its_route_and_masakari_manage(tab, cloud):
     """With all its options, and for objects that do not exist."""
     tab.open(cloud.url, cloud.token)
     requests = tab.browser.run("""
-        return import("./commands.js").then(({COMMANDS, bodyOf, lineOf, pathOf}) =>
+        return import("./main.js").then(({modules: {
+            "commands.js": {COMMANDS, bodyOf, lineOf, pathOf}}}) =>
             Object.entries(COMMANDS).map(([key, command]) => {
                 const [noun, verb, value] = key.split(" ");
                 const action = {command: `${noun} ${verb}`, value, ...{
