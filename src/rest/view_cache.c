@@ -19,14 +19,15 @@
 #define STOP_US     (SECONDS(1) / 2)
 #define RETRY_S     2
 
-/* A result is shared for this many times as long as it took. Live computations together get the
- * same share of the time, and each counts as at least a second. */
+/* Live computations together rest this many times as long as they take, and each counts as at least
+ * a second. */
 #define REST_FACTOR    4
 #define LIVE_CREDIT_US SECONDS(30)
 
 typedef struct {
     unsigned n_running;
     unsigned max_pending;
+    int life_factor; /* a result is shared for this many times as long as it took */
     int64_t max_life_us;
 } LaneLimits;
 
@@ -34,9 +35,12 @@ typedef struct {
 enum { SUMMARY, STORED, LIVE, N_LANES };
 
 static const LaneLimits limits[N_LANES] = {
-    [SUMMARY] = {.n_running = 1, .max_pending = 40, .max_life_us = SECONDS(4)},
-    [STORED] = {.n_running = 2, .max_pending = 40, .max_life_us = SECONDS(4)},
-    [LIVE] = {.n_running = 2, .max_pending = 4, .max_life_us = SECONDS(60)},
+    [SUMMARY] = {.n_running = 1, .max_pending = 40, .life_factor = 15, .max_life_us = SECONDS(4)},
+    [STORED] = {.n_running = 2, .max_pending = 40, .life_factor = 15, .max_life_us = SECONDS(4)},
+    [LIVE] = {.n_running = 2,
+              .max_pending = 4,
+              .life_factor = REST_FACTOR,
+              .max_life_us = SECONDS(60)},
 };
 
 /* The last three are set when it is done, and never change afterwards. */
@@ -137,6 +141,7 @@ compute(void *data)
 {
     Result *result = data;
     MskViewCache *self = result->cache;
+    const LaneLimits *lane = &limits[result->lane];
     GError *error = NULL;
 
     /* On Linux a thread has its own niceness. If it is refused, the limits still hold. */
@@ -155,7 +160,7 @@ compute(void *data)
     result->snapshot = snapshot;
     result->error = error;
     result->fresh_until_us =
-        msk_now_us() + CLAMP(REST_FACTOR * took_us, SECONDS(1), limits[result->lane].max_life_us);
+        msk_now_us() + CLAMP(lane->life_factor * took_us, SECONDS(1), lane->max_life_us);
     result->kept_until_us = result->fresh_until_us;
     result->n_users--;
     if (result->lane == LIVE) {

@@ -135,14 +135,16 @@ add_row(List *list, MskDbStatement *row)
     if (!msk_event_kind_from_name(msk_db_text(row, 2), &kind)) {
         return;
     }
-    MskEvent *event = msk_event_new(kind, NULL);
+    MskEvent *event = g_new0(MskEvent, 1);
     json_auto_t *details = json_loads(msk_db_text(row, 5), 0, NULL);
 
+    event->kind = kind;
     event->id = list->last_id;
     event->at_us = msk_db_int(row, 1);
     event->notification_uuid = msk_rows_dup_key(row, 3);
     event->host_uuid = msk_rows_dup_key(row, 4);
-    (void) json_object_update(event->details, details); /* a damaged row has no details */
+    /* A damaged row has no details. */
+    event->details = json_is_object(details) ? json_incref(details) : json_object();
     g_ptr_array_add(list->events, event);
 }
 
@@ -246,7 +248,17 @@ msk_store_events_find(MskStore *self, const MskEventFilter *filter, GPtrArray **
     return list_events(self, &(List){.filter = filter}, ret, error);
 }
 
-/* "+ 0" keeps the database from reading the whole table in the order of its IDs. */
+static int
+compare_ids(const void *a, const void *b)
+{
+    int64_t left = (*(MskEvent *const *) a)->id;
+    int64_t right = (*(MskEvent *const *) b)->id;
+
+    return (left > right) - (left < right);
+}
+
+/* "+ 0" keeps the database from reading the whole table in the order of its IDs. It would copy
+ * every row to sort them, so that is done here. */
 static MskStoreResult
 since_work(MskDb *db, void *data, GError **error)
 {
@@ -259,10 +271,11 @@ since_work(MskDb *db, void *data, GError **error)
         return MSK_STORE_FAILED;
     }
     g_autoptr(MskDbStatement) row = msk_db_query(
-        db, SELECT "WHERE happened_at >= ? AND id + 0 <= ? ORDER BY id + 0 LIMIT ?",
+        db, SELECT "WHERE happened_at >= ? AND id + 0 <= ? LIMIT ?",
         MSK_DB_ARGS(MSK_DB_I(list->since_us), MSK_DB_I(last_id), MSK_DB_I(list->limit)), error);
     MskStoreResult result = add_rows(list, row, error);
 
+    g_ptr_array_sort(list->events, compare_ids);
     list->last_id = last_id;
     return result;
 }
