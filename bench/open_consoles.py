@@ -2,8 +2,8 @@
 """Plays open consoles for bench/console, in a process of its own, so that they do not share an
 interpreter with the model of Nova: open_consoles.py PORT NUMBER
 
-They poll what the first screen polls during a recovery, until standard input ends. Then the number
-of answers is printed.
+They poll what the first screen polls during a recovery, until standard input ends. An empty line is
+printed when they have begun, and the number of answers at the end.
 """
 import http.client
 import os
@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 
-POLLED = ("summary", "outages?since=1h&limit=3")  # console/main.js, console/pages/overview.js
+POLLED = ("summary", "outages?since=1h&limit=3", "work")  # console/main.js and pages/overview.js
 POLL_S = 2
 
 
@@ -36,6 +36,7 @@ def main() -> None:
                for i in range(number)]
     for thread in threads:
         thread.start()
+    print(flush=True)
     sys.stdin.read()
     stop.set()
     for thread in threads:
