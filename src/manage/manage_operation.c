@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "operate/commands/operation.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define POLL_US          50000u
@@ -95,6 +96,18 @@ has_option(const MskCommand *command, const char *form)
     return false;
 }
 
+/* With --json the messages come only with the answer, and a wait must not look like a hang. */
+static void
+say_wait(MskOperation *op, const char *reason)
+{
+    msk_operation_say(op, "Waiting: %s", reason);
+    if (op->on_message == NULL) {
+        g_autofree char *text = msk_printable(reason);
+
+        (void) fprintf(stderr, "Waiting: %s\n", text); /* the answer says how it has ended */
+    }
+}
+
 /* ---- planned work ------------------------------------------------------------------------ */
 
 static void
@@ -168,7 +181,7 @@ follow(MskOperation *op, GError *const *unwritten, GError **error)
             return false;
         }
         if (work == NULL && !was_failing) {
-            msk_operation_say(op, "Waiting: %s", outage->message);
+            say_wait(op, outage->message);
         }
         was_failing = work == NULL;
         if (work == NULL) {
@@ -261,7 +274,7 @@ run_until_timeout(MskCommandCall *call, MskOperation *op, json_t *arguments, GEr
             return false;
         }
         if (g_strcmp0(said, refusal->message) != 0) {
-            msk_operation_say(op, "Waiting: %s", refusal->message);
+            say_wait(op, refusal->message);
             g_free(said);
             said = g_strdup(refusal->message);
         }

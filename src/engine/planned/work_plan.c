@@ -117,6 +117,45 @@ resolve_choice(const MskWork *plan, unsigned n_before, GError **error)
 }
 
 static bool
+is_meant(const MskInstanceChoice *choice, const char *uuid, const char *name)
+{
+    return g_ascii_strcasecmp(uuid, choice->instance) == 0 || g_str_equal(name, choice->instance);
+}
+
+/* The command of an interrupted drain is repeated as it was, with the instances that have moved. */
+static bool
+drop_moved_choices(const Planning *self, GError **error)
+{
+    GPtrArray *choices = self->plan->choices.instances;
+    const GPtrArray *steps = self->plan->steps;
+    g_autoptr(GPtrArray) origins = NULL;
+
+    if (msk_store_origins(self->context->store, self->plan->host_uuid, &origins, error) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = choices->len; i > 0; i--) {
+        const MskInstanceChoice *choice = g_ptr_array_index(choices, i - 1);
+        bool has_moved = false;
+
+        for (unsigned k = 0; k < origins->len; k++) {
+            const MskOrigin *origin = g_ptr_array_index(origins, k);
+
+            has_moved = has_moved || is_meant(choice, origin->instance_uuid, origin->name);
+        }
+        for (unsigned k = 0; k < steps->len; k++) {
+            const MskWorkStep *step = g_ptr_array_index(steps, k);
+
+            has_moved = has_moved && !is_meant(choice, step->instance_uuid, step->name);
+        }
+        if (has_moved) {
+            g_ptr_array_remove_index(choices, i - 1);
+        }
+    }
+    return true;
+}
+
+static bool
 add_drained(const Planning *self, GError **error)
 {
     MskTarget *host = msk_survey_host(self->survey, self->plan->host);
@@ -132,7 +171,13 @@ add_drained(const Planning *self, GError **error)
         (void) msk_work_add_step(self->plan, MSK_STEP_MIGRATE, instance->uuid, instance->name,
                                  host->name); /* as above */
     }
-    for (unsigned i = 0; msk_work_is_new(self->plan) && choices != NULL && i < choices->len; i++) {
+    if (!msk_work_is_new(self->plan) || choices == NULL) {
+        return true;
+    }
+    if (!drop_moved_choices(self, error)) {
+        return false;
+    }
+    for (unsigned i = 0; i < choices->len; i++) {
         if (!resolve_choice(self->plan, i, error)) {
             return false;
         }

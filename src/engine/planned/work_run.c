@@ -223,10 +223,12 @@ finish(Run *self)
         return end_work(self, ((const MskWorkStep *) work->steps->pdata[0])->message);
     }
     if (n_failed > 0) {
-        g_autofree char *text =
-            g_strdup_printf("%u %s not %s. Remove the cause, and run the command again", n_failed,
-                            n_failed == 1 ? "instance is" : "instances are",
-                            work->kind == MSK_WORK_DRAIN ? "drained" : "back");
+        g_autofree char *text = g_strdup_printf(
+            "%u %s not %s", n_failed, n_failed == 1 ? "instance is" : "instances are",
+            work->kind == MSK_WORK_DRAIN
+                ? "drained. Remove the cause, and run the command again"
+                : "back. Remove the cause, and run the command again. One that cannot be "
+                  "live-migrated can stay, or be moved while it is off");
 
         return end_work(self, text);
     }

@@ -29,7 +29,8 @@ typedef struct {
     GPtrArray *reboots;
     const MskReboot *own; /* (nullable) */
     GPtrArray *work;
-    const MskWork *drain; /* (nullable) the last one of the host that is done */
+    const MskWork *drain;     /* (nullable) the last one of the host that is done */
+    const MskWork *move_back; /* (nullable) the last one of the host */
 } Turn;
 
 static void
@@ -67,9 +68,13 @@ read_turn(Turn *self, MskOperation *op, GError **error)
     for (unsigned i = 0; self->drain == NULL && i < self->work->len; i++) {
         const MskWork *one = g_ptr_array_index(self->work, i);
 
-        if (one->kind == MSK_WORK_DRAIN && one->state == MSK_WORK_DONE &&
-            g_str_equal(one->host_uuid, self->host->uuid)) {
+        if (!g_str_equal(one->host_uuid, self->host->uuid)) {
+            continue;
+        }
+        if (one->kind == MSK_WORK_DRAIN && one->state == MSK_WORK_DONE) {
             self->drain = one;
+        } else if (one->kind == MSK_WORK_MOVE_BACK && self->move_back == NULL) {
+            self->move_back = one;
         }
     }
     return true;
@@ -200,6 +205,13 @@ msk_operate_reboot_begin(MskOperation *op, GError **error)
                             "'masakari-manage reboot forget %s'",
                             date, name);
 
+        if (self.move_back != NULL && self.move_back->state != MSK_WORK_DONE &&
+            self.move_back->state != MSK_WORK_OPEN) {
+            msk_operation_say(op,
+                              "Warning: not all instances are back on host %s. To try again, run: "
+                              "masakari-manage host return %s --move-back",
+                              self.host->name, name);
+        }
         return skip(&self, reason, error);
     }
     if (is_kept_by_operator(&self)) {

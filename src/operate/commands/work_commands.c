@@ -25,8 +25,10 @@ hand_over(MskOperation *op, const MskWork *work, MskOperationResult result, GErr
         return false;
     }
     if (!has_engine && work->state == MSK_WORK_OPEN) {
-        msk_operation_say(op,
-                          "No masakari-engine is running; the work waits until one is started.");
+        msk_operation_say(op, "No masakari-engine is running; %s until one is started.",
+                          g_str_equal(op->command, "work cancel")
+                              ? "the cancellation is stored, and the work stays open"
+                              : "the work waits");
     }
     op->work = msk_work_copy(work);
     op->result = result;

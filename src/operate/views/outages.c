@@ -180,7 +180,8 @@ msk_report_read(const MskViewQuery *query, MskReport *ret, GError **error)
         ret->nothing =
             g_strdup(query->host == NULL && query->instance == NULL && query->project == NULL
                          ? "No failure is on record for this period."
-                         : "No failure that matches is on record for this period.");
+                         : "No failure that matches is on record for this period. What a drain has "
+                           "stopped is no failure; 'masakari-status work' lists that.");
     }
     msk_instance_names_learn(filter.names, ret->history->events);
     apply_filter(&filter, ret);

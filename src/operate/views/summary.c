@@ -65,8 +65,9 @@ describe_down(const MskHostsView *view)
 
 typedef struct {
     MskProtection sum;
-    unsigned n_unknown;    /* living hosts that the forecast lacks */
-    unsigned n_unverified; /* hosts with instances, and without check-ins */
+    unsigned n_failed_since; /* hosts whose instances still need room that the forecast counts on */
+    unsigned n_unknown;      /* living hosts that the forecast lacks */
+    unsigned n_unverified;   /* hosts with instances, and without check-ins */
 } Cover;
 
 static void
@@ -93,6 +94,10 @@ sum_up_protection(const MskHostsView *view)
         add_protection(&cover.sum, one);
         cover.n_unknown += one == NULL && record->state == MSK_HOST_IN_SERVICE &&
                            msk_host_is_alive(record) && !record->wish.maintenance;
+        cover.n_failed_since += msk_host_state_is_failed(record->state) &&
+                                record->state != MSK_HOST_DOWN &&
+                                msk_to_wall(record->since, record->ahead_us).wall_us >
+                                    view->protection.forecast->made_at.wall_us;
         cover.n_unverified +=
             one != NULL && one->n_protected > 0 && !msk_hosts_view_is_verified(view, record);
     }
@@ -134,10 +139,15 @@ judge_protection(const MskHostsView *view, const Cover *cover, GString *text)
         g_string_append_printf(text, " %u host%s not verified by a monitor's check-in.",
                                cover->n_unverified, cover->n_unverified == 1 ? " is" : "s are");
     }
+    if (cover->n_failed_since > 0) {
+        g_string_append(text,
+                        " That was counted before the present failure, and may no longer hold.");
+    }
     if (sum->n_protected < n) {
         return sum->n_protected + sum->n_uncertain == 0 ? "unprotected" : "partial";
     }
-    return cover->n_unknown + cover->n_unverified > 0 ? "not_verified" : "protected";
+    return cover->n_unknown + cover->n_unverified + cover->n_failed_since > 0 ? "not_verified"
+                                                                              : "protected";
 }
 
 static json_t *

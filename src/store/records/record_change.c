@@ -128,8 +128,12 @@ write_outage(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *
     MskEvent *event = NULL;
 
     if (begins) {
-        event =
-            msk_event_new(MSK_EVENT_INSTANCE_DOWN, MSK_DETAILS("cause", msk_failure_text(failure)));
+        bool is_unexplained =
+            failure == MSK_FAILURE_CRASH && change->instance->run.state == MSK_RUN_VANISHED;
+
+        event = msk_event_new(MSK_EVENT_INSTANCE_DOWN,
+                              MSK_DETAILS("cause", is_unexplained ? "its QEMU process has ended"
+                                                                  : msk_failure_text(failure)));
     } else if (end->result != MSK_OUTAGE_UNSAID) {
         event = msk_event_new(ends[end->result], MSK_DETAILS("reason", end->reason));
         event->at_us = end->at.wall_us;

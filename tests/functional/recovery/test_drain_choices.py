@@ -63,6 +63,17 @@ def test_the_plan_sees_the_image_and_a_target_outside_the_segments():
         assert state_of(nova, server) == ("active", "cmp1")
 
 
+def test_the_command_of_a_failed_drain_can_be_repeated():
+    with ModelNova() as nova, living_site(nova) as site:
+        build, web = nova.boot("cmp1", "build"), nova.boot("cmp1", "web", never_converges=True)
+        site.services.options["planned_work"] = {"migration_timeout": 1}
+        site.engine()
+        assert "1 instance is not drained" in refusal(site, "host drain cmp1 --instances build=cold")
+        assert nova.servers[build].host != "cmp1"
+        done(site.services, "host drain cmp1 --instances build=cold,web=stop")
+        assert state_of(nova, web) == ("stopped", "cmp1")
+
+
 def test_what_cannot_work_is_refused_before_anything_moves():
     with ModelNova() as nova, living_site(nova) as site:
         for name in "web", "twin", "twin":

@@ -213,6 +213,8 @@ def test_a_finding_holds_the_next_host_until_it_is_acknowledged():
         see_cluster(site, cmp3_devices="fail")
         wait_until(lambda: "device_unreachable@cmp3" in findings(site.services), 120, "a finding")
         assert "device_unreachable on cmp3" in refusal(site, "reboot begin cmp1 --timeout 1s")
+        as_json = manage(site.services, "reboot begin cmp1 --timeout 3s --json")
+        assert as_json.stdout == "" and "device_unreachable on cmp3" in as_json.stderr
         with waiting(site, "reboot begin cmp1 --timeout 1h", "device_unreachable"):
             done(site.services,
                  "finding acknowledge device_unreachable --host cmp3 --for 1h --reason ordered")
