@@ -30,8 +30,8 @@
  * of date. This is the only comparison of a monitor's clock with Nova's. If the two times are
  * within 5 s, as in a hard reboot, the start is the later one if Nova shows the instance running.
  */
-static bool
-was_started_unreported(const MskRun *run, const MskBackendFacts *facts)
+bool
+msk_was_started_unreported(const MskRun *run, const MskBackendFacts *facts)
 {
     bool is_shown_running = facts->shown == MSK_RUN_RUNNING;
     int64_t margin_us = is_shown_running ? -MSK_SYNCED_SKEW_US : MSK_SYNCED_SKEW_US;
@@ -50,7 +50,7 @@ static MskRunState
 find_last_state(const MskInstanceRecord *record, const MskBackendFacts *facts)
 {
     MskRunState reported =
-        was_started_unreported(&record->run, facts) ? MSK_RUN_UNKNOWN : record->run.state;
+        msk_was_started_unreported(&record->run, facts) ? MSK_RUN_UNKNOWN : record->run.state;
 
     /* A host that shuts down stops its instances in good order, which is not their owner's wish. */
     if (record->state == MSK_DOWN_HOST_STOPPING || reported == MSK_RUN_HOST_DOWN) {
@@ -132,6 +132,12 @@ msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
 
     if (facts->shown == MSK_RUN_RUNNING || was_running || has_new_failure) {
         return (MskShouldRun){MSK_SHOULD_RUN, "it was running"};
+    }
+    /* The engine has restarted it, and its monitor has reported neither that run nor its end. */
+    if (end == MSK_RUN_OUTDATED && record->run.number != 0 &&
+        record->run.number == record->failed_run && !record->is_given_up &&
+        msk_is_later(record->started_at, record->reported_at)) {
+        return undecided;
     }
     return (MskShouldRun){MSK_SHOULD_STAY_OFF, "it was off before"};
 }

@@ -32,6 +32,9 @@ typedef struct {
 /** msk_should_run: @record: (nullable) NULL if nothing is known of the instance. */
 MskShouldRun msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts);
 
+/** msk_was_started_unreported: whether Nova has started the instance after @run, its last one. */
+bool msk_was_started_unreported(const MskRun *run, const MskBackendFacts *facts);
+
 /** msk_placed_wish: on plain KVM hosts. @stored: by the instance's placement. @record: (nullable)
  *  on that host. Returns: UNKNOWN if the record shows that a stop no longer holds. */
 MskWish msk_placed_wish(MskWish stored, const MskInstanceRecord *record);

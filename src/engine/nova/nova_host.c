@@ -3,7 +3,6 @@
 
 #include "compute/nova_client.h"
 #include "engine/nova/compute_service.h"
-#include "engine/nova/empty_migration.h"
 #include "engine/nova/held_moves.h"
 #include "engine/nova/late_target.h"
 #include "engine/nova/nova_move.h"
@@ -11,6 +10,7 @@
 #include "engine/nova/nova_survey.h"
 #include "engine/nova/nova_work.h"
 #include "engine/nova/survey_instances.h"
+#include "engine/nova/unreported_ends.h"
 #include "engine/settings/time_limits.h"
 #include "store/tables/host_rows.h"
 
@@ -61,7 +61,7 @@ start_jobs(const MskRecoveryContext *context, MskJobs *jobs)
     }
     msk_nova_remember_hypervisors(context, jobs);
     msk_nova_watch_late_targets(context, jobs);
-    msk_nova_watch_empty_migrations(context, jobs);
+    msk_nova_watch_unreported_ends(context, jobs);
 }
 
 static MskLife

@@ -11,7 +11,7 @@ typedef struct {
     MskHeartbeats *heartbeats;
     MskServerPoller *poller;
     int64_t opened_us;           /* when the engine has started, on msk_now_us() */
-    int64_t migrations_us;       /* of empty_migration.c: when its last complete check began */
+    int64_t ends_us;             /* of unreported_ends.c: when its last complete check began */
     _Atomic bool is_failing;     /* the last periodic check of Nova has failed */
     _Atomic int64_t last_end_us; /* when Nova has last ended an evacuation, on msk_now_us() */
     int64_t late_targets_us;     /* of that job alone: when its last complete check began */
