@@ -120,8 +120,10 @@ add_record(MskKvmHost *self, const MskHostRecord *record, MskRecordTime now)
     self->is_cut_off = record->storage.cut_off != NULL;
     self->is_no_target = msk_host_is_no_target(record);
     self->is_suspected = !self->is_off && record->evidence.absence != MSK_ABSENCE_NONE;
+    /* Nothing reports the failure of a host on maintenance, so it is never suspected. */
     self->may_shut_down =
-        self->is_suspected && !record->storage.is_cause &&
+        (self->is_suspected || (self->on_maintenance && self->has_monitor)) &&
+        !record->storage.is_cause &&
         !msk_storage_report_is_fresh(&(MskStorageReport){.reported_at = self->monitor_at},
                                      MSK_STORAGE_REPORT_S, now);
     self->state_age_us = msk_age_us(record->since, now);

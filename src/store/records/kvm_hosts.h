@@ -44,7 +44,7 @@ typedef struct {
     bool is_alone;       /* its segment has no other host */
     bool is_suspected;   /* it is missing, and not proved to be off */
     bool is_off;         /* it was proved to be off, and has not returned */
-    bool may_shut_down;  /* it is suspected, and no monitor runs that would announce a shutdown */
+    bool may_shut_down;  /* it is suspected or on maintenance, and no monitor would announce that */
     bool is_cut_off;     /* that proof is only Ceph's blocklist, so its instances may still run */
     bool is_no_target;   /* see msk_host_is_no_target() */
     bool has_monitor;    /* its instance monitor has posted the health of its storage */
