@@ -56,7 +56,7 @@ def test_an_instance_is_moved_stopped_and_started():
 def test_snapshots_move_with_their_instance():
     with KvmHosts(("h1", "h2"), nfs=True) as site:
         site.engine()
-        site.guest("h1", "a")
+        site.guest("h1", "a", lock=True)  # libvirt takes no snapshot of a shareable disk
         site.hosts["h1"].virsh("snapshot-create-as", "a", "before", "--disk-only")
         assert "a: cannot move: libvirt live-migrates no domain that has snapshots" in refusal(
             site, "host drain h1")
