@@ -1,14 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A Galera cluster: an API and an engine on each of two nodes write at once, and a node is killed.
 Conflicts of the nodes are tried again, every report is recovered once, and nothing is lost."""
-import collections
 import contextlib
-import random
 import threading
-import time
-
-import pymysql
-import pytest
 
 from fakes.nova import ModelNova
 from kit.host import KitError, wait_until
@@ -45,44 +39,6 @@ def engines_at_work(node):
     """How many engines have taken something."""
     return int(node.sql("SELECT COUNT(DISTINCT engine_uuid) FROM masakari_c_claims",
                         "masakari")[0][0])
-
-
-def take_turn(execute):
-    """What every write of a program does, and what aborts the writer of another node."""
-    with contextlib.suppress(pymysql.OperationalError):  # it has lost the conflict
-        execute("UPDATE masakari_c_lock SET turn = turn + 1 WHERE id = 1")
-
-
-@pytest.mark.full
-def test_a_write_that_is_aborted_while_it_prepares_a_statement_is_run_again():
-    """The moment is left to chance here; test_database_faults.py tries each one."""
-    names = [f"h{number}" for number in range(300)]
-    with Galera(2) as cluster, ModelNova(hosts=names) as nova, Services() as site:
-        first, second = cluster.nodes
-        first.create("masakari")
-        use_model(site, nova, first.url("masakari"))
-        site.db_sync()
-        site.api()
-        segment, _ = site.rest.segment_with_host(names[0])
-        statuses, took_s = collections.Counter(), 0
-        with first.rows("mysql") as on_first, second.rows("mysql") as on_second:
-            for execute in on_first, on_second:
-                execute("SET autocommit = 1, wsrep_sync_wait = 15")
-            on_second("SELECT 1 FROM masakari.hosts")
-            on_second("USE masakari")
-            for name in names[1:]:
-                on_first("SELECT 1 FROM masakari.masakari_c_lock")
-                on_first("KILL USER masakari")  # a new connection prepares each statement
-                other = threading.Timer(random.uniform(0, took_s), take_turn, [on_second])
-                other.start()
-                start = time.monotonic()
-                statuses[site.rest.call("POST", f"/segments/{segment}/hosts", {"host": {
-                    "name": name, "type": "KVM", "control_attributes": "none"}})[0]] += 1
-                took_s = min(time.monotonic() - start, 0.2)
-                other.join()
-        print(conflicts(cluster), statuses)
-        assert statuses == {201: len(names) - 1} and conflicts(cluster) > 0
-        assert sorted(first.sql("SELECT name FROM masakari.hosts")) == sorted(zip(names))
 
 
 def test_writers_on_two_nodes_and_the_death_of_one():
