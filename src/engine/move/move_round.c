@@ -446,6 +446,7 @@ set_pace(MskEvacuation *self)
 {
     self->pace = (MskPace){.fixed = self->recovery->context->settings->host_threads,
                            .limit = self->settings.max_evacuations,
+                           .n_moves = self->moves->len,
                            .begins_moderately = backend_of(self)->chooses_targets,
                            .n_targets = msk_shared_plan_count_targets(self->plan, self->host)};
     msk_evacuation_share_places(self);

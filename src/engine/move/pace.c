@@ -10,7 +10,8 @@ static unsigned
 share(const MskPace *self, unsigned n_sources, unsigned rank)
 {
     unsigned wanted = MAX(PLACES_PER_TARGET * self->n_targets, MSK_PACE_FLOOR * n_sources);
-    unsigned total = MIN(wanted, self->limit);
+    bool takes_all = n_sources == 1 && self->n_moves <= wanted + wanted / 4;
+    unsigned total = MIN(takes_all ? MAX(wanted, self->n_moves) : wanted, self->limit);
     unsigned places =
         self->fixed > 0 ? self->fixed : total / n_sources + (rank < total % n_sources ? 1 : 0);
 

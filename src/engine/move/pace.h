@@ -9,6 +9,9 @@
  * one limit. A host halves its share when Nova slows down, and gets a place back with each
  * evacuation that ends in good time.
  *
+ * A host that fails alone gets up to a quarter more if that lets all its instances go at once. A
+ * second wave for those few would take almost as long as the first.
+ *
  * How much Nova can do at a time is not known beforehand. So the hosts begin with MSK_PACE_START
  * places between them, and each of those evacuations adds one.
  */
@@ -27,6 +30,7 @@ typedef struct {
     unsigned fixed;         /* host_failure_recovery_threads, which overrides the rest; or 0 */
     unsigned limit;         /* max_concurrent_evacuations */
     unsigned n_targets;     /* hosts that can take instances */
+    unsigned n_moves;       /* of this host */
     unsigned n_sources;     /* hosts that are being evacuated, with this one */
     unsigned rank;          /* of this one among them, from 0 */
     bool begins_moderately; /* the backend tells how its moves have gone */

@@ -31,6 +31,27 @@ test_the_shares_of_all_hosts_add_up(void)
 }
 
 static void
+test_a_few_more_need_no_second_wave(void)
+{
+    static const struct {
+        unsigned n_moves;
+        unsigned n_sources;
+        unsigned limit;
+        unsigned places;
+    } rows[] = {{2, 1, 64, 8}, {10, 1, 64, 10}, {11, 1, 64, 8}, {10, 1, 9, 9}, {5, 2, 64, 4}};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        const MskPace pace = {.limit = rows[i].limit,
+                              .n_targets = 4,
+                              .n_moves = rows[i].n_moves,
+                              .n_sources = rows[i].n_sources};
+
+        g_test_message("row %zu", i);
+        g_assert_cmpuint(msk_pace_places(&pace), ==, rows[i].places);
+    }
+}
+
+static void
 test_it_backs_off_and_recovers(void)
 {
     /* Each row follows the one before. */
@@ -79,5 +100,6 @@ main(int argc, char **argv)
     g_test_add_func("/pace/shares", test_the_shares_of_all_hosts_add_up);
     g_test_add_func("/pace/backs-off", test_it_backs_off_and_recovers);
     g_test_add_func("/pace/grows", test_it_begins_moderately_and_grows);
+    g_test_add_func("/pace/no_second_wave", test_a_few_more_need_no_second_wave);
     return g_test_run();
 }
