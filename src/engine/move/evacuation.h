@@ -79,6 +79,7 @@ typedef struct MskEvacuation {
     /* See nova/shared_reads.c. */
     MskSharedList servers;
     MskSharedList live_migrations;
+    _Atomic unsigned n_locking;     /* moves that wait for the answer to their lock */
     _Atomic unsigned n_just_locked; /* moves that have still to read their server after that */
 
     /* For moves that wait for their turn. */

@@ -49,10 +49,12 @@ send(const MskNovaMove *self, MskEvacuationStep step, MskComputeCall *call, GErr
             return MSK_ACT_STOPPED;
         }
         call->until_us = MIN(call->until_us, self->fresh_us);
-        return msk_compute_set_locked(self->recovery->context->compute, call, act.instance_uuid,
-                                      true, error)
-                   ? MSK_ACT_SENT
-                   : MSK_ACT_FAILED;
+        self->evacuation->n_locking++;
+        bool is_locked = msk_compute_set_locked(self->recovery->context->compute, call,
+                                                act.instance_uuid, true, error);
+
+        self->evacuation->n_locking--;
+        return is_locked ? MSK_ACT_SENT : MSK_ACT_FAILED;
     }
     if (step == MSK_STEP_EVACUATE) {
         act.kind = MSK_ACT_EVACUATE;

@@ -75,15 +75,24 @@ is_done_on_arrival(const MskNovaMove *self)
            self->record.server->vm_state != MSK_VM_STOPPED;
 }
 
-/* Waits until Nova may have done what the record shows it to do. The place is free once the
- * evacuation has ended, whatever came of it. */
-static MskOutcome
-wait_for_nova(MskNovaMove *self)
+/* While Nova completes other evacuations, a slow one is more likely queued than lost. It is still
+ * read well before its time is over. */
+static bool
+seems_queued(const MskNovaMove *self)
 {
-    g_autofree char *target = NULL;
-    bool is_under_way =
-        (self->facts.phase == MSK_EVACUATION_ACCEPTED || self->facts.open == MSK_OPEN_UNDER_WAY) &&
-        !self->has_ended && g_strcmp0(self->record.server->host, self->evacuation->host) == 0;
+    const MskRecoveryContext *context = self->recovery->context;
+    int64_t last_end_us = msk_nova_state(context)->last_end_us;
+
+    return self->facts.phase == MSK_EVACUATION_ACCEPTED && msk_nova_move_is_slow(self) &&
+           last_end_us != 0 && msk_now_us() - last_end_us < MSK_EVACUATION_POLL_US &&
+           self->deadline_us - msk_now_us() >
+               context->settings->wait_period_after_evacuation_us / 4 + MSK_EVACUATION_POLL_US;
+}
+
+/* Returns: whether the evacuation has ended. @ret_target: as of msk_server_poller_wait(). */
+static bool
+wait_for_end(const MskNovaMove *self, char **ret_target)
+{
     const MskEvacuationWait wait = {.uuid = self->row->instance_uuid,
                                     .source_host = self->evacuation->host,
                                     .last_ended_id = self->record.last_ended_id,
@@ -93,6 +102,20 @@ wait_for_nova(MskNovaMove *self)
                                     .until_us = next_read_us(self),
                                     .unlisted_until_us = msk_now_us() + MSK_UNLISTED_EVACUATION_US};
 
+    return msk_server_poller_wait(msk_nova_state(self->recovery->context)->poller, self->recovery,
+                                  &wait, ret_target);
+}
+
+/* Waits until Nova may have done what the record shows it to do. The place is free once the
+ * evacuation has ended, whatever came of it. */
+static MskOutcome
+wait_for_nova(MskNovaMove *self)
+{
+    g_autofree char *target = NULL;
+    bool is_under_way =
+        (self->facts.phase == MSK_EVACUATION_ACCEPTED || self->facts.open == MSK_OPEN_UNDER_WAY) &&
+        !self->has_ended && g_strcmp0(self->record.server->host, self->evacuation->host) == 0;
+
     self->changed_us = MAX(self->changed_us, self->record.read_us + 1);
     self->has_ended = false;
     if (!is_under_way) {
@@ -101,9 +124,10 @@ wait_for_nova(MskNovaMove *self)
     }
     /* An evacuation that an earlier engine has requested has no place yet. */
     self->has_place = self->has_place || msk_limit_try(&self->evacuation->places);
-    self->has_ended = msk_server_poller_wait(msk_nova_state(self->recovery->context)->poller,
-                                             self->recovery, &wait, &target);
-    note_speed(self);
+    do {
+        self->has_ended = wait_for_end(self, &target);
+        note_speed(self);
+    } while (!self->has_ended && seems_queued(self) && !msk_recovery_is_stopped(self->recovery));
     if (self->has_ended) {
         msk_nova_state(self->recovery->context)->last_end_us = msk_now_us();
         self->migrations = MSK_MIGRATIONS_OUTDATED;

@@ -11,8 +11,11 @@
 #define POLLS_PER_AGE 5
 /* More evacuations than this share the cost of a poll, and end more often. */
 #define FEW_EVACUATIONS 8
-#define RETRY_US        INT64_C(400000)
-#define MAX_BACK_OFF_US INT64_C(30000000)
+/* The last of a wave end soon after the others, and the recovery ends with them. */
+#define LAST_EVACUATIONS 3
+#define LAST_INTERVAL_US INT64_C(700000)
+#define RETRY_US         INT64_C(400000)
+#define MAX_BACK_OFF_US  INT64_C(30000000)
 /* Limits the share of time that Nova spends on these polls, unless it is very slow. */
 #define BUSY_SHARE  8
 #define MAX_REST_US INT64_C(2000000)
@@ -37,6 +40,7 @@ struct MskServerPoller {
     bool is_polling;    /* a waiter is polling */
     int64_t answered_us;
     int64_t answer_took_us;
+    int64_t ended_us;    /* when a poll has last found an end; or 0 */
     int64_t next_us;     /* the earliest next poll, after a failure */
     unsigned n_failures; /* consecutive */
 };
@@ -90,16 +94,22 @@ static int64_t
 next_poll(const MskServerPoller *self)
 {
     const MskEvacuationWait *oldest = ((const Waiter *) self->waiters->pdata[0])->wait;
+    unsigned n_open = 0; /* the threads of those that have ended may not have woken up yet */
 
-    for (unsigned i = 1; i < self->waiters->len; i++) {
+    for (unsigned i = 0; i < self->waiters->len; i++) {
         const Waiter *waiter = g_ptr_array_index(self->waiters, i);
 
+        n_open += waiter->ended ? 0 : 1;
         oldest = waiter->wait->began_us < oldest->began_us ? waiter->wait : oldest;
     }
     int64_t interval_us =
         find_interval(msk_now_us() - oldest->began_us, oldest->request_us, self->waiters->len);
     int64_t rest_us = MIN(BUSY_SHARE * self->answer_took_us, MAX_REST_US);
 
+    if (n_open <= LAST_EVACUATIONS && self->ended_us > oldest->began_us &&
+        msk_now_us() - self->ended_us < MAX_INTERVAL_US) {
+        interval_us = MIN(interval_us, LAST_INTERVAL_US);
+    }
     return MAX(MAX(self->next_us, self->answered_us + rest_us),
                MAX(self->answered_us, oldest->began_us) + interval_us);
 }
@@ -162,6 +172,7 @@ poll(MskServerPoller *self, MskRecovery *recovery)
 
         if (!waiter->ended) {
             note_changes(waiter, changed);
+            self->ended_us = waiter->ended ? self->answered_us : self->ended_us;
         }
     }
     g_mutex_unlock(&self->lock);

@@ -46,6 +46,25 @@ is_usable(const MskNovaMove *self, const MskSharedList *list)
            msk_now_us() - list->asked_us < MSK_DECISION_LIFETIME_US - MSK_SLOW_DECISION_LIFETIME_US;
 }
 
+static bool
+is_worth_a_list(const MskEvacuation *evacuation, unsigned n_readers)
+{
+    return n_readers >= MIN_READERS && n_readers * SERVERS_PER_READER >= evacuation->instances->len;
+}
+
+/* Nova answers the locks of a host one by one, so the first move would always read alone. */
+static void
+wait_for_other_locks(const MskNovaMove *self)
+{
+    const MskEvacuation *evacuation = self->evacuation;
+
+    while (evacuation->n_locking > 0 &&
+           is_worth_a_list(evacuation, evacuation->n_locking + evacuation->n_just_locked) &&
+           msk_now_us() - self->locked_us < MSK_MOVE_POLL_US &&
+           msk_recovery_pause(self->recovery, MSK_SHORTEST_POLL_US)) {
+    }
+}
+
 MskServer *
 msk_nova_move_find_listed(MskNovaMove *self, int64_t *ret_asked_us)
 {
@@ -54,10 +73,12 @@ msk_nova_move_find_listed(MskNovaMove *self, int64_t *ret_asked_us)
     MskServer *found = NULL;
 
     msk_limit_enter(&list->one_reads);
-    unsigned n_readers = evacuation->n_just_locked;
+    bool may_list = !is_usable(self, list) && are_lists_quick(self);
 
-    if (!is_usable(self, list) && n_readers >= MIN_READERS &&
-        n_readers * SERVERS_PER_READER >= evacuation->instances->len && are_lists_quick(self)) {
+    if (may_list) {
+        wait_for_other_locks(self);
+    }
+    if (may_list && is_worth_a_list(evacuation, evacuation->n_just_locked)) {
         MskComputeCall call = msk_recovery_read(self->recovery);
 
         forget(list);
