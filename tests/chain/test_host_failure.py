@@ -15,7 +15,7 @@ from kit.real_chain.least_privilege import least_privileged
 from kit.servers.rabbitmq import VHOST
 from kit.services import Services
 
-CONCURRENT_EVACUATIONS = 4  # two for each host that can take instances
+CONCURRENT_EVACUATIONS = 5  # two for each host that can take instances, and a quarter more
 STILL_OFF_CHECK_S = 22  # the engine checks every 20 s that a host is still off
 
 
@@ -117,8 +117,8 @@ def test_a_host_is_disabled_during_its_evacuation_returns_and_dies_again(chain):
             chain.power_cut("cmp3")
             wait_until(lambda: chain.nova.services()["cmp3"]["forced_down"], LIMIT_S,
                        "cmp3 to be forced down", 0.2)
-            # The targets hang, so that the last instance has to wait for its turn. After a minute
-            # Nova would show them down.
+            # The targets hang, so that the last instances have to wait for their turn. After a
+            # minute Nova would show them down.
             with (chain.hosts["cmp1"].frozen("nova-compute"),
                   chain.hosts["cmp2"].frozen("nova-compute")):
                 wait_until(lambda: n_evacuations(chain, instances), LIMIT_S, "an evacuation", 0.5)
@@ -156,19 +156,37 @@ def test_a_host_is_disabled_during_its_evacuation_returns_and_dies_again(chain):
         assert [each.disk.writer() for each in others] == [writers[each] for each in others]
 
 
+def kill_the_new_qemu(chain, instance, cut):
+    """It dies before nova-compute has seen it run, so Nova waits for ever. Returns its host."""
+    (target, _), = wait_until(instance.qemus, LIMIT_S, "the new QEMU", 0.03)
+    with chain.hosts[target].frozen("nova-compute"):
+        instance.wait_event("started", cut)
+        instance.kill_qemu(target)
+        wait_until(lambda: chain.cluster[target].virsh("domstate", instance.id) != "running",
+                   LIMIT_S, "libvirt to notice the crash", 0.1)
+    return target
+
+
+@pytest.mark.full
+def test_a_lost_evacuation_is_repeated_on_a_host_that_was_enabled_since(chain):
+    """The only host of the plan has kept the domain, and would answer "already exists"."""
+    with Instance(chain, "lost", "cmp3") as instance:
+        try:
+            with chain.disabled("cmp2"):
+                assert kill_the_new_qemu(chain, instance, chain.power_cut("cmp3")) == "cmp1"
+            instance.settle(RUNNING, quiet_s=3, extra_s=LIMIT_S)
+            assert instance.record.host == "cmp2"
+            assert chain.nova.evacuations(instance.id, "cmp3")[1:] == ["done"]
+        finally:
+            chain.return_host("cmp3")
+
+
 @pytest.mark.full
 def test_an_evacuation_is_lost_while_its_source_boots(chain):
-    """The new QEMU dies before nova-compute has seen it run, so Nova waits for ever."""
     with Instance(chain, "lost-and-back", "cmp3") as instance:
         cut = chain.power_cut("cmp3")
         try:
-            (target, _), = wait_until(instance.qemus, LIMIT_S, "the new QEMU", 0.03)
-            with chain.hosts[target].frozen("nova-compute"):
-                instance.wait_event("started", cut)
-                instance.kill_qemu(target)
-                node = chain.cluster[target]
-                wait_until(lambda: node.virsh("domstate", instance.id) != "running",
-                           LIMIT_S, "libvirt to notice the crash", 0.1)
+            target = kill_the_new_qemu(chain, instance, cut)
             chain.boot_host("cmp3")
             instance.wait_migration("completed")
             instance.settle(RUNNING, quiet_s=3, extra_s=LIMIT_S)

@@ -5,7 +5,8 @@ import time
 
 import pytest
 
-from kit.host import wait_until
+from kit.host import KitError, wait_until
+from kit.nova import FLAVOR_ID
 from kit.real_chain.chain import LIMIT_S
 from kit.real_chain.chain_instance import OFF, RUNNING, Instance
 from kit.real_chain.least_privilege import least_privileged
@@ -69,22 +70,61 @@ def test_no_instance_goes_to_a_host_on_maintenance(chain):
         chain.wait_in_service("cmp2")
 
 
-def test_the_time_in_novas_queue_does_not_count(chain):
-    """An operator's own migration hangs, as its target is frozen, and holds the queue of cmp2."""
-    limit_s = 30
-
+@contextlib.contextmanager
+def migration_timeout(chain, limit_s):
     def restart_engine(options):
         chain.masakari.options["planned_work"] = options
         chain.engine.stop()
         chain.engine = chain.masakari.engine()
 
+    restart_engine({"migration_timeout": limit_s})
+    try:
+        yield
+    finally:
+        restart_engine({})
+
+
+def check_undisturbed(chain, instance, writer):
+    instance.settle(RUNNING, quiet_s=3)
+    assert (instance.record.host, instance.disk.writer()) == ("cmp2", writer)
+    assert chain.state_of("cmp2") == "in_service"
+    chain.wait_in_service("cmp2")
+
+
+@pytest.mark.current_openstack
+def test_a_migration_is_aborted_after_the_configured_time(chain):
+    """With its empty pages, the guest's memory takes more than a minute at 1 MiB/s."""
+    with Instance(chain, "slow", "cmp2") as slow, migration_timeout(chain, 5):
+        writer = slow.disk.writer()
+        slow.virsh("migrate-setspeed", "1")
+        slow.virsh("qemu-monitor-command", "--hmp",
+                   "migrate_set_parameter zero-page-detection none")
+        with pytest.raises(KitError, match="its migration was aborted after 5 s"):
+            chain.masakari.manage("host", "drain", "cmp2")
+        assert live_migrations(chain, slow) == ["cancelled"]
+        check_undisturbed(chain, slow, writer)
+
+
+def test_a_target_that_the_scheduler_refuses_fails_the_drain_with_novas_cause(chain):
+    specs, key = f"/flavors/{FLAVOR_ID}/os-extra_specs", "capabilities:host"
+    with contextlib.ExitStack() as stack:
+        chain.nova.call("POST", specs, {"extra_specs": {key: "s!= cmp3"}})
+        stack.callback(chain.nova.call, "DELETE", f"{specs}/{key}")
+        choosy = stack.enter_context(Instance(chain, "choosy", "cmp2"))
+        writer = choosy.disk.writer()
+        with pytest.raises(KitError, match="Nova says: No valid host was found"):
+            chain.masakari.manage("host", "drain", "cmp2", "--target", "cmp3")
+        check_undisturbed(chain, choosy, writer)
+
+
+def test_the_time_in_novas_queue_does_not_count(chain):
+    """An operator's own migration hangs, as its target is frozen, and holds the queue of cmp2."""
+    limit_s = 30
     with (Instance(chain, "first", "cmp2") as first, Instance(chain, "queued", "cmp2") as queued,
-          contextlib.ExitStack() as stack):
-        stack.callback(restart_engine, {})
-        restart_engine({"migration_timeout": limit_s})
+          migration_timeout(chain, limit_s)):
         first.request("os-migrateLive", {"host": "cmp1", "block_migration": "auto"}, as_admin=True)
-        wait_until(lambda: live_migrations(chain, first) == ["preparing"], LIMIT_S, "its turn",
-                   0.02)
+        wait_until(lambda: {"preparing", "running"} & set(live_migrations(chain, first)), LIMIT_S,
+                   "its turn", 0.02)
         with chain.hosts["cmp1"].frozen("nova-compute"):
             chain.masakari.manage("host", "drain", "cmp2", "--target", "cmp3", "--no-wait")
             wait_until(lambda: live_migrations(chain, queued) == ["queued"], LIMIT_S, "the queue")

@@ -31,9 +31,10 @@ def fixture_current():
 
 
 @contextlib.contextmanager
-def doomed_host(nova, name, sizes, **free_mib) -> Iterator[dict[str, str]]:
+def doomed_host(nova, name, sizes, specs=None, **free_mib) -> Iterator[dict[str, str]]:
     """A new host with instances of these sizes, while only the hosts of `free_mib` are enabled,
-    with that much memory. Yields the ids of the instances, which are removed afterwards."""
+    with that much memory. `specs` are for their flavors. Yields the ids of the instances, which
+    are removed afterwards."""
     others = [host for host, one in nova.services().items()
               if one["status"] == "enabled" and host not in free_mib]
     made = []
@@ -45,6 +46,8 @@ def doomed_host(nova, name, sizes, **free_mib) -> Iterator[dict[str, str]]:
             nova.call("POST", "/flavors", {"flavor": {
                 "id": f"targets-{mib}", "name": f"targets-{mib}", "ram": mib, "vcpus": 1,
                 "disk": 1}})
+            nova.call("POST", f"/flavors/targets-{mib}/os-extra_specs",
+                      {"extra_specs": specs or {}})
         for server, mib in sizes.items():
             made.append(boot(nova, server, name, mib))
         made += [leave_room(nova, host, mib) for host, mib in free_mib.items()]
@@ -93,20 +96,29 @@ def test_the_large_instance_gets_its_only_host(current):
 
 
 def test_a_host_on_maintenance_is_avoided_after_a_refusal_too(current):
-    """The planner does not see the step size, for which Placement refuses cmp2."""
+    """The planner does not know the filter for which the scheduler refuses cmp2."""
     nova, doomed = current.nova, "targets-maintenance"
-    step = ("UPDATE inventories i JOIN resource_providers p ON p.id = i.resource_provider_id"
-            " SET i.step_size = {} WHERE p.name = 'cmp2'")
-    with doomed_host(nova, doomed, {"web": SMALL}, cmp1=8 * LARGE, cmp2=4 * LARGE,
-                     cmp3=2 * LARGE) as servers, cloud_site(current, **ONE_ATTEMPT) as site:
+    with doomed_host(nova, doomed, {"web": SMALL}, {"capabilities:host": "s!= cmp2"},
+                     cmp1=8 * LARGE, cmp2=4 * LARGE, cmp3=2 * LARGE) as servers, \
+            cloud_site(current, **ONE_ATTEMPT) as site:
         server = servers["web"]
         site.segment_of("auto", doomed, "cmp1", "cmp2", "cmp3")
         site.services.manage("host", "maintenance", "cmp1", "on")
-        nova.database.sql(step.format(7), "placement")
-        try:
-            assert what_if(site.services, doomed)[1]["web"]["target"] == "cmp2"
-            fail(site, doomed)
-        finally:
-            nova.database.sql(step.format(1), "placement")
+        assert what_if(site.services, doomed)[1]["web"]["target"] == "cmp2"
+        fail(site, doomed)
         assert place_of(nova, server) == ("ACTIVE", "cmp3")
         assert nova.evacuations(server, doomed) == ["error", "done"]
+
+
+@pytest.mark.current_openstack
+def test_the_forecast_sees_what_the_image_asks_for(current):
+    nova, doomed = current.nova, "targets-image"
+    with doomed_host(nova, doomed, {"win": SMALL, "web": SMALL}, cmp1=LARGE) as servers, \
+            cloud_site(current) as site:
+        # Nova keeps the properties of an image here, and its fake driver has no vTPM to offer.
+        nova.database.sql(
+            "INSERT INTO instance_system_metadata (instance_uuid, `key`, value, deleted)"
+            f" VALUES ('{servers['win']}', 'image_hw_tpm_version', '2.0', 0)", "nova")
+        site.segment_of("auto", doomed, "cmp1")
+        assert fates(what_if(site.services, doomed)[1]) == {
+            "win": ("stays", "vtpm"), "web": ("recovered", None)}
