@@ -250,9 +250,9 @@ def test_a_password_that_no_longer_works(site):
 def test_a_crash_loop(site):
     watch(site.services, *HOSTS)
     site.engine()
-    for _ in range(3):
+    for status in "finished", "finished", "ignored":  # the third start follows a pause
         site.nova.crash(site.guest)
-        site.finish(site.report("cmp1", site.guest))
+        assert site.end(site.report("cmp1", site.guest))["status"] == status
         time.sleep(1.1)  # the times of notifications have whole seconds
     wait_findings(site.services, "crash_loop@cmp1")
     assert "instance web on host cmp1 fails" in run_status(site.services, "findings").stdout

@@ -393,10 +393,10 @@ def test_the_engine_is_killed_at_any_moment(site):
 @pytest.mark.full
 def test_the_engine_is_killed_while_it_restarts_an_impaired_guest(site):
     site.api()
-    uuid = site.guest("fw")
     generator = random.Random(3)
     engine = site.engine()
-    for turn in range(5):
+    for name in "abcde":  # five restarts of one guest would be a crash loop
+        uuid = site.guest(name)
         # The database keeps the second of a report: one of the second in which the guest was
         # started is taken for one of its life before.
         time.sleep(1.1)
@@ -404,9 +404,9 @@ def test_the_engine_is_killed_while_it_restarts_an_impaired_guest(site):
         time.sleep(generator.uniform(0, 0.6))
         engine.kill()
         engine = site.engine()
-        assert site.end(number)["status"] == "finished", turn
-        assert site.state("fw") == "running", turn
-        assert site.n_starts("fw") == turn + 2, turn
+        assert site.end(number)["status"] == "finished", name
+        assert site.state(name) == "running", name
+        assert site.n_starts(name) == 2, name
 
 
 @pytest.mark.plain_build  # the library that kills goes before a sanitizer's
