@@ -1815,9 +1815,12 @@ get_progress(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
     if (!begin_read("read the progress", &fault, error) || !end_read(fault, error)) {
         return false;
     }
-    *ret = is_in_status(server, "running")  ? sim_copy_progress(server)
-           : is_in_status(server, "queued") ? (MskMigrationProgress){.phase = MSK_PHASE_QUEUED}
-                                            : (MskMigrationProgress){0};
+    *ret = (MskMigrationProgress){0};
+    if (is_in_status(server, "running")) {
+        *ret = sim_copy_progress(server);
+    } else if (is_in_status(server, "queued")) {
+        ret->phase = MSK_PHASE_QUEUED;
+    }
     return true;
 }
 

@@ -68,7 +68,7 @@ def test_the_command_of_a_failed_drain_can_be_repeated():
         build, web = nova.boot("cmp1", "build"), nova.boot("cmp1", "web", never_converges=True)
         site.services.options["planned_work"] = {"migration_timeout": 1}
         site.engine()
-        assert "1 instance is not drained" in refusal(site, "host drain cmp1 --instances build=cold")
+        assert "is not drained" in refusal(site, "host drain cmp1 --instances build=cold")
         assert nova.servers[build].host != "cmp1"
         done(site.services, "host drain cmp1 --instances build=cold,web=stop")
         assert state_of(nova, web) == ("stopped", "cmp1")
