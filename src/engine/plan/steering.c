@@ -77,7 +77,7 @@ cost_of_filling(const MskSlot *slot, const MskInstance *instance, const Rivals *
     for (unsigned k = 0; k < MSK_N_AMOUNTS; k++) {
         int64_t spare = slot->free.of[k] - instance->needs.of[k];
 
-        if (instance->needs.of[k] > 0 && spare < rivals->sum.of[k]) {
+        if (instance->needs.of[k] > 0 && rivals->largest.of[k] > 0 && spare < rivals->sum.of[k]) {
             int64_t n_rivals = spare / rivals->largest.of[k] + 1;
 
             cost.n_rivals = MIN(cost.n_rivals, (double) n_rivals);

@@ -81,7 +81,7 @@ test_all_are_placed_where_all_fit(void)
     }
     g_test_message("all instances were placed in %u of %u clouds in which they fit", n_placed,
                    n_fitting);
-    g_assert_cmpuint(100 * n_placed, >=, 99 * n_fitting);
+    g_assert_cmpuint(UINT64_C(100) * n_placed, >=, UINT64_C(99) * n_fitting);
 }
 
 /* An instance stays only if it does not fit beside those that come before it. */
@@ -97,6 +97,7 @@ test_priorities_decide_otherwise(void)
         unsigned admitted = 0;
 
         small_cloud_init(&cloud, random, 9, 10);
+        g_assert(cloud.targets[0] != NULL);
         cloud.targets[0]->free.of[MSK_AMOUNT_MEMORY_MIB] /= 2;
         g_autoptr(GArray) verdicts = msk_survey_plan(cloud.survey);
 
@@ -116,7 +117,7 @@ test_priorities_decide_otherwise(void)
     }
     g_test_message("the right instances were placed in %u of %u clouds that are too small", n_right,
                    n_short);
-    g_assert_cmpuint(100 * n_right, >=, 99 * n_short);
+    g_assert_cmpuint(UINT64_C(100) * n_right, >=, UINT64_C(99) * n_short);
 }
 
 /* Far too many for the search. In their own order, the small ones would leave no host empty. */

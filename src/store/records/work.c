@@ -328,9 +328,10 @@ number_of(const json_t *object, const char *key)
 static GStrv
 read_names(const json_t *list)
 {
-    GStrv names = json_array_size(list) > 0 ? g_new0(char *, json_array_size(list) + 1) : NULL;
+    size_t n = json_array_size(list);
+    GStrv names = n > 0 ? g_new0(char *, n + 1) : NULL;
 
-    for (size_t i = 0; i < json_array_size(list); i++) {
+    for (size_t i = 0; i < n; i++) {
         const char *name = json_string_value(json_array_get(list, i));
 
         names[i] = g_strdup(name != NULL ? name : "");
