@@ -115,12 +115,16 @@ def test_a_drain_shows_its_plan_and_then_its_progress(tab, cloud):
     tab.wait_text("dialog[data-phase=asking]", "web", "db", "drain cmp1 --move-stopped")
     tab.fill(target="cmp3")
     tab.wait_text("dialog[data-phase=asking]", "web: will be migrated to cmp3")
+    tab.fill(instances="db=cold")
+    tab.wait_text("dialog[data-phase=asking]", "db: will be shut down and cold-migrated",
+                  "--instances db=cold")
     assert cloud.view("work")["work"] == []
     tab.fill(confirm="cmp1")
     tab.press("Drain", "dialog")
     tab.wait_dialog("done")
     tab.press("Close")
-    tab.wait_text(".work", "Drain of host cmp1", f"by {OPERATOR}", "2 of 2 instances done")
+    tab.wait_text(".work", "Drain of host cmp1", f"by {OPERATOR}", "2 of 2 instances done",
+                  "db → cmp3 (cold)")
     assert len(tab.texts(".work .bar")) == 2
     assert all(cloud.nova.servers[instance].host != "cmp1" for instance in cloud.instances)
     tab.wait_text("main", "The host's state has changed")
@@ -129,3 +133,23 @@ def test_a_drain_shows_its_plan_and_then_its_progress(tab, cloud):
     tab.press("Return to service", "dialog")
     tab.wait_dialog("done")
     assert cloud.host("cmp1")["state"] == "in_service"
+
+
+def test_a_rolling_reboot_is_shown_while_it_runs_and_when_it_has_stopped(tab, cloud):
+    tab.open(cloud.url, cloud.token)
+    tab.wait_answers("Nothing", "Nothing", "Yes")
+    assert tab.texts(".reboot") == []
+    cloud.services.manage("reboot", "begin", "cmp1")
+    tab.wait_text(".reboot", "under way", "cmp1", "being drained")
+    cloud.services.manage("host", "drain", "cmp1")
+    cloud.services.manage("reboot", "begin", "cmp1")
+    tab.wait_text(".reboot", "under way", "drained, to be rebooted")
+    assert tab.texts(".need") == []
+
+    cloud.age_reboots()
+    tab.wait_text(".reboot", "interrupted")
+    tab.wait_text(".need", "has stopped at host cmp1", "masakari-manage reboot forget cmp1")
+    tab.press("Forget", ".need")
+    tab.press("Forget", "dialog")
+    assert "cmp1 stays on maintenance" in tab.wait_dialog("done")
+    tab.wait(lambda: not tab.texts(".reboot, .need"), "the run to be gone")

@@ -186,7 +186,7 @@ sim_is_right(const SimServer *server)
     case SIM_WISH_DELETED:
         return true;
     case SIM_WISH_OTHER:
-        return !server->host->off;
+        return !server->host->off || server->vm_state == MSK_VM_DELETED;
     }
     g_assert_not_reached();
 }
@@ -226,6 +226,7 @@ set_state(SimServer *server, MskVmState vm_state)
     server->vm_state = vm_state;
     server->task_state = NULL;
     server->is_off = vm_state == MSK_VM_STOPPED;
+    server->has_no_state = server->has_no_state && vm_state != MSK_VM_STOPPED;
     check_copies(server);
 }
 
@@ -270,7 +271,7 @@ notice_death(void *data)
     } while ((server->host->compute_dead || server->host->libvirtd_down) && !is_replaced(job));
     if (is_replaced(job) || server->copies != 0 || !can_work(server->host) ||
         server->task_state != NULL || server->vm_state == MSK_VM_DELETED ||
-        server->vm_state == MSK_VM_STOPPED) {
+        server->vm_state == MSK_VM_STOPPED || server->has_no_state) {
         return;
     }
     if (server->vm_state != MSK_VM_ACTIVE) {
@@ -357,6 +358,7 @@ static void
 spawn(SimServer *server, SimHost *host)
 {
     server->life++;
+    server->has_no_state = false;
     server->booted_us = sim_now_us();
     server->hangs = false;
     server->paused_by_storage = false;
@@ -927,6 +929,12 @@ cold_migrate_later(void *data)
     if (!wait_for_compute(job, cloud.evacuation_us)) {
         return;
     }
+    if (!can_work(job->target)) {
+        server->claimed = NULL;
+        last_action(server)->failed = true;
+        end_task(server, server->vm_state);
+        return;
+    }
     end_process(server);
     sim_log("%s is cold-migrated to %s", server->uuid, job->target->name);
     server->host = job->target;
@@ -940,6 +948,12 @@ cold_migrate_later(void *data)
 }
 
 static bool
+may_be_stopped_by_drain(const SimServer *server)
+{
+    return server->may_be_stopped || server->host->is_drained_by_stops;
+}
+
+static bool
 cold_migrate(SimServer *server, SimHost *wanted, GError **error)
 {
     SimHost *target = choose_host(server, wanted);
@@ -948,7 +962,7 @@ cold_migrate(SimServer *server, SimHost *wanted, GError **error)
         (server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_STOPPED)) {
         return refuse(error, MSK_ERROR_CONFLICT, "it cannot be migrated in its present state");
     }
-    if (server->copies != 0 && !server->may_be_stopped) {
+    if (server->copies != 0 && !may_be_stopped_by_drain(server)) {
         sim_fail("request to cold-migrate %s, which no plan has shown", server->uuid);
     }
     record(server, "migrate", true, true);
@@ -972,16 +986,22 @@ confirm_migration(SimServer *server, GError **error)
     return true;
 }
 
-void
-sim_follow_drain(SimServer *server, bool is_start)
+bool
+sim_follow_drain(SimServer *server, const MskComputeCall *call, bool is_start)
 {
+    if (call->request_id != NULL) { /* of a recovery */
+        return false;
+    }
     if (is_start && server->is_stopped_by_drain) {
-        server->wish = SIM_WISH_ON;
+        server->wish = server->wish == SIM_WISH_OFF ? SIM_WISH_ON : server->wish;
         server->is_stopped_by_drain = false;
-    } else if (!is_start && server->may_be_stopped && server->wish == SIM_WISH_ON) {
+        return true;
+    }
+    if (!is_start && may_be_stopped_by_drain(server) && server->wish == SIM_WISH_ON) {
         server->wish = SIM_WISH_OFF;
         server->is_stopped_by_drain = true;
     }
+    return false;
 }
 
 bool
@@ -1215,9 +1235,10 @@ request(MskComputeCall *call, Request *request, GError **error)
     const char *whom = request->server != NULL ? request->server->uuid : request->host->name;
     g_autofree char *what = g_strdup_printf("%s %s", names[request->what], whom);
 
-    if (request->server != NULL && (request->what == STOP || request->what == START)) {
-        sim_follow_drain(request->server, request->what == START);
-    }
+    bool is_ordered = request->server != NULL &&
+                      (request->what == STOP || request->what == START) &&
+                      sim_follow_drain(request->server, call, request->what == START);
+
     if (request->server != NULL && request->what == EVACUATE) {
         if (request->server->is_evacuation_lost) {
             request->server->lost_on = request->server->claimed;
@@ -1226,7 +1247,7 @@ request(MskComputeCall *call, Request *request, GError **error)
             request->server->has_lost_evacuation || request->server->is_evacuation_lost;
         check_act(request->server->has_lost_evacuation ? SIM_ACT_EVACUATE_AGAIN : SIM_ACT_EVACUATE,
                   request->server->host);
-    } else if (request->server != NULL &&
+    } else if (request->server != NULL && !is_ordered &&
                ((request->what == STOP && request->server->wish == SIM_WISH_ON) ||
                 (request->what == START && request->server->wish != SIM_WISH_OFF))) {
         /* Only a stop takes Nova's record of a server that is off out of a late target's error. */
@@ -1287,6 +1308,7 @@ describe(SimServer *server)
     self->vm_state = server->vm_state;
     self->task_state = g_strdup(server->task_state);
     self->power_state = server->is_off              ? MSK_POWER_OFF
+                        : server->has_no_state      ? MSK_POWER_UNKNOWN
                         : server->paused_by_storage ? MSK_POWER_PAUSED
                                                     : MSK_POWER_RUNNING;
     self->updated_us = MAX(MAX(last->start_us, last->done_us), server->saved_us);
@@ -1728,6 +1750,39 @@ find_live_migration(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall
 }
 
 /* Only the last one is kept. */
+static MskMigration *
+copy_live_migration(const SimServer *server)
+{
+    MskMigration *copy = copy_migration(&server->live_migration);
+
+    g_free(copy->instance_uuid);
+    copy->instance_uuid = g_strdup(server->uuid);
+    return copy;
+}
+
+static GPtrArray *
+list_changed_live_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
+                             int64_t since_us, GError **error)
+{
+    int64_t ahead_us = nova.clock_us - sim_machine()->clock_us;
+    SimFault fault;
+
+    if (!begin_read("list changed live migrations", &fault, error) || !end_list(fault, error)) {
+        return NULL;
+    }
+    GPtrArray *answer = g_ptr_array_new_with_free_func(free_migration);
+
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+
+        if (server->live_migration.status != NULL && !sim_is_silent(server->host) &&
+            server->live_migration.updated_us >= since_us + ahead_us - CLOCKS_US) {
+            g_ptr_array_add(answer, copy_live_migration(server));
+        }
+    }
+    return answer;
+}
+
 static GPtrArray *
 list_live_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
                      const char *uuid, GError **error)
@@ -1745,11 +1800,7 @@ list_live_migrations(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCal
                                       : server->migrating_to != NULL || server->arriving_on != NULL;
 
         if (is_wanted && server->live_migration.status != NULL) {
-            MskMigration *copy = copy_migration(&server->live_migration);
-
-            g_free(copy->instance_uuid);
-            copy->instance_uuid = g_strdup(server->uuid);
-            g_ptr_array_add(answer, copy);
+            g_ptr_array_add(answer, copy_live_migration(server));
         }
     }
     return answer;
@@ -1765,9 +1816,12 @@ get_progress(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
     if (!begin_read("read the progress", &fault, error) || !end_read(fault, error)) {
         return false;
     }
-    *ret = is_in_status(server, "running")  ? sim_copy_progress(server)
-           : is_in_status(server, "queued") ? (MskMigrationProgress){.phase = MSK_PHASE_QUEUED}
-                                            : (MskMigrationProgress){0};
+    *ret = (MskMigrationProgress){0};
+    if (is_in_status(server, "running")) {
+        *ret = sim_copy_progress(server);
+    } else if (is_in_status(server, "queued")) {
+        ret->phase = MSK_PHASE_QUEUED;
+    }
     return true;
 }
 
@@ -1950,6 +2004,7 @@ sim_compute_new(void)
         .list_servers = list_servers,
         .list_migrations = list_migrations,
         .list_changed_evacuations = list_changed_evacuations,
+        .list_changed_live_migrations = list_changed_live_migrations,
         .list_actions = list_actions,
         .is_running = is_running,
         .find_live_migration = find_live_migration,
@@ -2266,6 +2321,7 @@ migrate_later(void *data)
             server->copies == 0 ? ", and runs nowhere" : "");
     sim_move_process(server, server->host, job->target);
     server->host = job->target;
+    server->has_no_state = server->copies == 0;
     end_task(server, server->copies == 0 && cloud.migration_errs ? MSK_VM_ERROR : MSK_VM_ACTIVE);
     if (cloud.loses_arrivals) { /* the source waits for its target's answer in vain */
         server->arriving_on = job->target;

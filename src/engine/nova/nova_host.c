@@ -10,6 +10,7 @@
 #include "engine/nova/nova_survey.h"
 #include "engine/nova/nova_work.h"
 #include "engine/nova/survey_instances.h"
+#include "engine/nova/unreported_ends.h"
 #include "engine/settings/time_limits.h"
 #include "store/tables/host_rows.h"
 
@@ -19,6 +20,7 @@ open_state(MskCompute *compute)
     MskNovaState *self = g_new0(MskNovaState, 1);
 
     g_mutex_init(&self->lock);
+    self->opened_us = msk_now_us();
     self->heartbeats = msk_heartbeats_new();
     self->poller = msk_server_poller_new(compute);
     return self;
@@ -32,6 +34,7 @@ close_state(void *data)
     msk_heartbeats_free(self->heartbeats);
     msk_server_poller_free(self->poller);
     g_clear_pointer(&self->hypervisors, g_ptr_array_unref);
+    g_clear_pointer(&self->read_ahead, g_ptr_array_unref);
     g_mutex_clear(&self->lock);
     g_free(self);
 }
@@ -59,6 +62,7 @@ start_jobs(const MskRecoveryContext *context, MskJobs *jobs)
     msk_nova_remember_hypervisors(context, jobs);
     if (!context->settings->observes) {
         msk_nova_watch_late_targets(context, jobs);
+        msk_nova_watch_unreported_ends(context, jobs);
     }
 }
 

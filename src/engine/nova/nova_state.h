@@ -10,6 +10,8 @@
 typedef struct {
     MskHeartbeats *heartbeats;
     MskServerPoller *poller;
+    int64_t opened_us;           /* when the engine has started, on msk_now_us() */
+    int64_t ends_us;             /* of unreported_ends.c: when its last complete check began */
     _Atomic bool is_failing;     /* the last periodic check of Nova has failed */
     _Atomic int64_t last_end_us; /* when Nova has last ended an evacuation, on msk_now_us() */
     int64_t late_targets_us;     /* of that job alone: when its last complete check began */
@@ -18,6 +20,8 @@ typedef struct {
     GMutex lock;          /* of what follows */
     GPtrArray
         *hypervisors; /* (nullable) MskHypervisor, unread: in a large cloud, see nova_survey.h */
+    GPtrArray *read_ahead; /* (nullable) MskHypervisor with their room, for the next plan */
+    int64_t read_ahead_us; /* when that reading began; or 0 */
 } MskNovaState;
 
 static inline MskNovaState *

@@ -6,6 +6,7 @@
 #include "engine/host/liveness.h"
 #include "operate/views/needs.h"
 #include "operate/views/pauses.h"
+#include "operate/views/reboots.h"
 #include "operate/views/segments.h"
 #include "operate/views/work.h"
 #include "store/tables/segment_rows.h"
@@ -65,8 +66,9 @@ describe_down(const MskHostsView *view)
 
 typedef struct {
     MskProtection sum;
-    unsigned n_unknown;    /* living hosts that the forecast lacks */
-    unsigned n_unverified; /* hosts with instances, and without check-ins */
+    unsigned n_failed_since; /* hosts whose instances still need room that the forecast counts on */
+    unsigned n_unknown;      /* living hosts that the forecast lacks */
+    unsigned n_unverified;   /* hosts with instances, and without check-ins */
 } Cover;
 
 static void
@@ -93,6 +95,10 @@ sum_up_protection(const MskHostsView *view)
         add_protection(&cover.sum, one);
         cover.n_unknown += one == NULL && record->state == MSK_HOST_IN_SERVICE &&
                            msk_host_is_alive(record) && !record->wish.maintenance;
+        cover.n_failed_since += msk_host_state_is_failed(record->state) &&
+                                record->state != MSK_HOST_DOWN &&
+                                msk_to_wall(record->since, record->ahead_us).wall_us >
+                                    view->protection.forecast->made_at.wall_us;
         cover.n_unverified +=
             one != NULL && one->n_protected > 0 && !msk_hosts_view_is_verified(view, record);
     }
@@ -160,10 +166,15 @@ judge_protection(const MskHostsView *view, const Cover *cover, GString *text)
         g_string_append_printf(text, " %u host%s not verified by a monitor's check-in.",
                                cover->n_unverified, cover->n_unverified == 1 ? " is" : "s are");
     }
+    if (cover->n_failed_since > 0) {
+        g_string_append(text,
+                        " That was counted before the present failure, and may no longer hold.");
+    }
     if (sum->n_protected < n) {
         return sum->n_protected + sum->n_uncertain == 0 ? "unprotected" : "partial";
     }
-    return cover->n_unknown + cover->n_unverified > 0 ? "not_verified" : "protected";
+    return cover->n_unknown + cover->n_unverified + cover->n_failed_since > 0 ? "not_verified"
+                                                                              : "protected";
 }
 
 static json_t *
@@ -291,16 +302,18 @@ msk_view_summary(const MskViewQuery *query, GError **error)
     g_auto(MskHostsView) view = {0};
     g_auto(MskFindingsView) findings = {0};
     g_autoptr(GPtrArray) segments = NULL;
+    g_autoptr(GPtrArray) reboots = NULL;
     g_autoptr(GPtrArray) sources = NULL;
 
     if (!msk_hosts_view_read(&stored, &view, error) ||
         !msk_findings_view_read(&stored, &findings, error) ||
         msk_store_sources(query->store, &sources, error) != MSK_STORE_DONE ||
+        msk_store_reboots(query->store, &reboots, error) != MSK_STORE_DONE ||
         msk_store_segment_list(query->store, &MSK_SEGMENT_FILTER_ANY, &by_name, &segments, error) !=
             MSK_STORE_DONE) {
         return NULL;
     }
-    g_auto(MskNeeds) needs = msk_needs_find(&view, findings.findings);
+    g_auto(MskNeeds) needs = msk_needs_find(&view, findings.findings, reboots);
     MskHistoryTotals totals = msk_history_totals(view.history);
     json_t *states = json_object();
     json_t *work = json_array();
@@ -311,14 +324,15 @@ msk_view_summary(const MskViewQuery *query, GError **error)
     for (unsigned i = 0; i < view.overview.work->len; i++) {
         msk_json_push(work, msk_view_work_json(g_ptr_array_index(view.overview.work, i)));
     }
-    return json_pack("{s:b, s:o, s:s, s:i, s:b, s:o, s:O, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:i}",
-                     "observe_only", view.overview.of_observer, "time", msk_json_time(now_us),
-                     "backend", msk_config_string(query->config, "DEFAULT", "compute_driver"),
-                     "engines", view.n_engines, "findings_current", view.basis.are_current, "down",
-                     describe_down(&view), "needs", needs.list, "needs_total", needs.n,
-                     "protection", describe_protection(&view), "findings",
-                     count_findings(findings.findings), "states", states, "segments",
-                     describe_segments(&view, segments, sources, &needs), "pauses",
-                     msk_pauses_json(view.overview.pauses), "work", work, "recoveries",
-                     totals.n_results[MSK_ENTRY_NEEDS_OPERATOR] + totals.n_results[MSK_ENTRY_OPEN]);
+    return json_pack(
+        "{s:b, s:o, s:s, s:i, s:b, s:o, s:O, s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:i}",
+        "observe_only", view.overview.of_observer, "time", msk_json_time(now_us), "backend",
+        msk_config_string(query->config, "DEFAULT", "compute_driver"), "engines", view.n_engines,
+        "findings_current", view.basis.are_current, "down", describe_down(&view), "needs",
+        needs.list, "needs_total", needs.n, "protection", describe_protection(&view), "findings",
+        count_findings(findings.findings), "states", states, "segments",
+        describe_segments(&view, segments, sources, &needs), "pauses",
+        msk_pauses_json(view.overview.pauses), "work", work, "reboots",
+        msk_reboots_json(reboots, view.overview.work, NULL), "recoveries",
+        totals.n_results[MSK_ENTRY_NEEDS_OPERATOR] + totals.n_results[MSK_ENTRY_OPEN]);
 }
