@@ -124,7 +124,7 @@ advise_on_rights(const MskKeystoneToken *token)
 
     return g_strdup_printf("The account has the roles: %s%s. Use one that has the role admin in a "
                            "project, or allow it that query in the service's policy; "
-                           "docs/install/assess.md lists the rules",
+                           "docs/install/trial.md lists the rules",
                            *roles != '\0' ? roles : "none",
                            token->project.id == NULL ? ", and no project" : "");
 }
