@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Hosts come and go in a deployment that is in use, and its passwords change: what
-docs/install/openstack-ansible.md says of that, word for word."""
+docs/install/openstack-ansible.md and docs/operate/passwords.md say of that."""
 import contextlib
 import json
 import subprocess
