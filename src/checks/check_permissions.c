@@ -362,7 +362,9 @@ is_needed(const Context *context, const Probe *probe)
 {
     const MskEngineSettings *engine = context->run->engine;
 
-    if (probe->method != NULL && msk_is_read_only()) {
+    /* Diagnostics are a GET, but Nova adds a fault to the record of an instance that has crashed.
+     */
+    if (msk_is_read_only() && (probe->method != NULL || probe->need == NEEDS_RUNNING_INSTANCE)) {
         return false;
     }
     if (probe->need == NEEDS_OLD_NOVA) {
@@ -610,8 +612,8 @@ msk_check_permissions(MskCheck *self)
     report_trials(trials, self->findings);
     if (msk_is_read_only()) {
         msk_found_skipped(self->findings, SUBJECT,
-                          "not tried by an observer: whether Nova allows an evacuation, and a "
-                          "change of a service or an aggregate");
+                          "not tried by an observer: whether Nova allows diagnostics, an "
+                          "evacuation, and a change of a service or an aggregate");
     }
     msk_check_account(nova, token, self->findings);
     g_free(context.instance);

@@ -10,6 +10,7 @@ from kit.product.observer import make_observer, wait_observed
 def test_an_observer_reads_libvirt_and_changes_nothing():
     hosts = KvmHosts(names=("h1", "h2"))
     make_observer(hosts.services)
+    (hosts.services.dir / "masakari.sqlite").symlink_to("observer.sqlite")  # where the kit looks
     with hosts as site:
         engine = site.engine()
         site.guest("h1", "a")

@@ -21,6 +21,7 @@ from kit.product.recovery_site import HOST_BACK, Site
 from kit.services import Services, free_port
 
 EX_CONFIG = 78
+VERIFIED = "SELECT 1 FROM masakari_c_device_checks WHERE trust = 'verified'"
 NOTHING_IS_PROTECTED = "Nothing is protected by this engine: it only observes."
 
 
@@ -102,11 +103,6 @@ class Trial(Site):
             assert verbs <= {"status", "metadata"}
 
 
-def dump(path):
-    with contextlib.closing(sqlite3.connect(path)) as database:
-        return list(database.iterdump())
-
-
 @contextlib.contextmanager
 def trial(*hosts):
     with Machine() as machine, CountingNova() as nova, Trial(nova, machine) as site:
@@ -156,8 +152,8 @@ def test_dead_hosts_are_found_without_monitors():
         web = nova.boot("cmp1", "web")
         nova.boot("cmp2", "db")
         site.engine()
-        wait_until(lambda: "'verified'" in str(dump(site.services.dir / "observer.sqlite")), 120,
-                   "the check of the fence device", 0.5)
+        with contextlib.closing(sqlite3.connect(site.services.dir / "observer.sqlite")) as database:
+            wait_until(lambda: database.execute(VERIFIED).fetchall(), 120, "the device check", 0.5)
         site.machine.popen.kill()
         nova.kill_host("cmp1")
         seen = wait_observed(site.services, "evacuate", host="cmp1")
@@ -194,6 +190,7 @@ def test_no_command_and_no_check_acts():
         done(site.services, "host maintenance cmp2 on")
         assert "so this engine protects nothing" in " ".join(
             " ".join(doctor(site.services)[1]).split())
+        assert nova.calls["diagnostics"] == 0
 
 
 def test_a_reload_does_not_end_the_observation():
@@ -211,6 +208,11 @@ def test_a_reload_does_not_end_the_observation():
 
 
 # -- the database
+
+def dump(path):
+    with contextlib.closing(sqlite3.connect(path)) as database:
+        return list(database.iterdump())
+
 
 def check_refused(services, words):
     """By each program, and without a change."""
