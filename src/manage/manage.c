@@ -332,7 +332,7 @@ static const MskCommand commands[] = {
      .run = msk_manage_operate},
     {.name = "observer promote",
      .options = {{"--yes", "Do not ask for confirmation"}, REASON, JSON},
-     .summary = "Turn an observer's database into one for engines that act",
+     .summary = "Hand an observer's database to engines that act",
      .help = "Stop the observer's engine and API first. This cannot be undone.",
      .run = msk_manage_operate},
 

@@ -55,10 +55,16 @@ msk_status_observations(MskCommandCall *call, GError **error)
     g_autoptr(MskJson) root =
         msk_status_query(call, &query, error) ? msk_view_observations(&query, error) : NULL;
 
-    if (root == NULL || msk_command_flag(call, "--json")) {
-        return msk_print_json(g_steal_pointer(&root), error);
+    if (root == NULL) {
+        return false;
     }
     const json_t *rows = json_object_get(root, "observations");
+
+    if (msk_command_flag(call, "--json")) {
+        return msk_print_json(json_pack("{s:O, s:b}", "observations", rows, "observe_only",
+                                        msk_flag_at(root, "observe_only")),
+                              error);
+    }
     g_autoptr(GString) out = g_string_new(msk_flag_at(root, "observe_only")
                                               ? MSK_OBSERVER_TEXT "\n"
                                               : "The engines act; 'masakari-status report' shows "
