@@ -21,7 +21,7 @@ test_every_kind_has_a_name_and_a_text(void)
                         "x", "reason", "x", "remedy", "x", "reserved", "x", "scope", "x", "state",
                         "x", "target", "x", "task", "x", "time", "x", "until", "x", "user", "x",
                         "way", "x", "step", "x", "work", "x", "proof", "x", "segment", "x",
-                        "changes", "x", "role", "x", "token", "x", "source", "x"));
+                        "changes", "x", "role", "x", "token", "x", "source", "x", "summary", "x"));
 
         g_test_message("kind %d", (int) kind);
         g_assert_nonnull(type->name);
