@@ -21,9 +21,11 @@ from kit.upgrades.upgrade import PROCESS, Upgrade, has_all_of
 pytestmark = pytest.mark.plain_build
 
 # Defaults that are meant to be others now. A host that was not heard of for 15 s was left while it
-# lived; Nova itself waits for 60 s. Keystone's own middleware has changed the other one.
+# lived; Nova itself waits for 60 s. Keystone's own middleware has changed the second one. A limit
+# of 1800 s aborted healthy migrations of large instances.
 NEW_DEFAULTS = {("host_failure", "heartbeat_age"): "60",
-                ("keystone_authtoken", "service_token_roles_required"): "true"}
+                ("keystone_authtoken", "service_token_roles_required"): "true",
+                ("planned_work", "migration_timeout"): "0"}
 # They never changed a decision: no rule of Masakari has a scope or a deprecated default.
 WITHOUT_EFFECT = {("oslo_policy", "enforce_scope"), ("oslo_policy", "enforce_new_defaults")}
 
