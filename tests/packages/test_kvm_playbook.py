@@ -174,12 +174,12 @@ class Hosts:
         return {host["name"]: host["state"] for host in json.loads(said)["hosts"]}
 
     def findings(self, name):
-        """What doctor finds wrong."""
+        """What doctor finds wrong. To the storage probe, this machine's directory is no mount."""
         said = self.type(name, f"set +e; {DOCTOR}; true")
         assert "OK      virtlockd: " in said, said
         return [line for line in said.splitlines()
                 if not line.startswith(("OK ", "SKIPPED "))
-                and "the host's own BMC" not in line]
+                and "the host's own BMC" not in line and "(nothing is mounted there)" not in line]
 
     def wait_ready(self):
         for name in self.names:

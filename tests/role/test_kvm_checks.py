@@ -120,6 +120,14 @@ def test_each_package_has_to_be_there_once(files, said):
     assert [said in problem for problem in problems] == ([True] if said else [])
 
 
+def test_a_finding_is_shown_once_and_names_its_hosts_unless_all_have_it():
+    def said(*lines):
+        return [{"stdout_lines": [line], "stderr_lines": []} for line in lines]
+
+    assert FILTERS["findings"]({"h1": said("h1, h2: a", "h2, h1: a"),
+                                "h2": said("h1, h2: a", "b")}) == ["h1, h2: a", "b (seen on h2)"]
+
+
 def query(directory, devices):
     """The problems after each host has queried the devices of the others."""
     answers = {}

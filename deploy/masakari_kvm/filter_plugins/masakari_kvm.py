@@ -320,9 +320,11 @@ def ini(sections: ByHost, header: str) -> str:
 def findings(results: Mapping[str, Iterable[Data]]) -> list[str]:
     """The lines of doctor on all hosts, each once. One that not all hosts have names its hosts."""
     hosts: dict[str, dict[str, None]] = {}
+    firsts: dict[frozenset[str], str] = {}  # two checks may list the same hosts in another order
     for name, runs in results.items():
         for line in (line for run in runs for line in run["stdout_lines"] + run["stderr_lines"]):
-            hosts.setdefault(line, {})[name] = None
+            first = firsts.setdefault(frozenset(re.findall(r"\w+", line)), line)
+            hosts.setdefault(first, {})[name] = None
     return [line if len(names) == len(results) else f"{line} (seen on {', '.join(names)})"
             for line, names in hosts.items()]
 
