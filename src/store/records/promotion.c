@@ -8,8 +8,8 @@
 /* The monitors' next check-ins and the engines' next readings fill these tables again. */
 static const char *const statements[] = {
     /* A host whose nova-compute has died has that flag, although no operator has set it. */
-    "UPDATE hosts SET on_maintenance = 0 WHERE uuid IN (SELECT host_uuid FROM "
-    "masakari_c_host_states WHERE state = 'degraded' AND maintenance = 0)",
+    ("UPDATE hosts SET on_maintenance = 0 WHERE uuid IN (SELECT host_uuid FROM "
+     "masakari_c_host_states WHERE state = 'degraded' AND maintenance = 0)"),
     "UPDATE notifications SET status = 'ignored' WHERE status IN ('new', 'running', 'error')",
     "UPDATE masakari_c_claims SET state = 'ended', subject = NULL",
     "UPDATE masakari_c_observations SET is_open = 0",
