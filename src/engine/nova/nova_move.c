@@ -76,7 +76,7 @@ is_done_on_arrival(const MskNovaMove *self)
 }
 
 /* While Nova completes other evacuations, a slow one is more likely queued than lost. It is still
- * read well before its time is over. */
+ * queried well before its time limit. */
 static bool
 seems_queued(const MskNovaMove *self)
 {
