@@ -297,13 +297,16 @@ def running_versions(machine):
 
 
 @pytest.mark.full
-def test_two_control_hosts_are_upgraded_while_notifications_arrive(debs, tmp_path):
-    """The first one waits, because the engine of the second still holds a lease. The second one
-    converts the database, and then the first one starts its new programs by itself."""
+@pytest.mark.parametrize("old, commit", [("0.3.0", released.THIRD), ("0.4.0", released.FOURTH)],
+                         ids=["0.3.0", "0.4.0"])
+def test_two_control_hosts_are_upgraded_while_notifications_arrive(debs, old, commit, tmp_path):
+    """From 0.4.0, an old and a new host work side by side. From 0.3.0, the first host waits,
+    because the engine of the second still holds a lease. The second one converts the database, and
+    then the first one starts its new programs by itself."""
     release, packages = debs
     upgrade = f"cd {packages}; apt-get install -y ./*-c-common_* ./*-api_* ./*-engine_*"
-    old, new = "0.3.0", release_version()
-    programs = released.build(released.THIRD)
+    new, has_to_wait = release_version(), commit in released.CONVERTED
+    programs = released.build(commit)
     for name in ("common", "api", "engine"):
         write_older(*packages.glob(f"masakari-c-{name}_*.deb"), programs, tmp_path)
     with Site(debian(release), ["control1", "control2"], [packages, tmp_path]) as site:
@@ -321,8 +324,8 @@ def test_two_control_hosts_are_upgraded_while_notifications_arrive(debs, tmp_pat
 
         with Crashes(first.host, "compute1", "admin", *apis) as crashes:
             crashes.wait_for(3)
-            assert "Upgrade the other control hosts now" in first.run(upgrade)
-            assert running_versions(first) == [old, None]
+            assert ("Upgrade the other control hosts now" in first.run(upgrade)) == has_to_wait
+            assert running_versions(first) == ([old, None] if has_to_wait else [new, new])
             assert running_versions(second) == [old, old]
             crashes.wait_for(3)
             second.run(upgrade)
