@@ -11,13 +11,13 @@
 static const int endings[] = {SIGINT, SIGQUIT, SIGTERM, SIGHUP};
 static struct termios saved; /* for the signal handler */
 
-/* Otherwise Ctrl-C would leave the terminal without its echo. */
+/* Otherwise Ctrl-C would leave the terminal without its echo. Process 1 of a container survives
+ * the signal; its read() then fails, and it gets no secret. */
 static void
 restore_and_end(int number)
 {
     (void) tcsetattr(STDIN_FILENO, TCSANOW, &saved); /* nothing more can be done */
     (void) raise(number);
-    _exit(128 + number); /* as process 1, for which the signal has no default action */
 }
 
 /* Byte by byte, because the rest of the input belongs to the caller's script. */
@@ -26,14 +26,15 @@ read_line(void)
 {
     GString *line = g_string_new(NULL);
     char c = '\0';
+    ssize_t n_read = 0;
 
-    while (line->len < MAX_SECRET_BYTES && read(STDIN_FILENO, &c, 1) == 1 && c != '\n') {
+    while (line->len < MAX_SECRET_BYTES && (n_read = read(STDIN_FILENO, &c, 1)) == 1 && c != '\n') {
         g_string_append_c(line, c);
     }
     if (line->len > 0 && line->str[line->len - 1] == '\r') {
         g_string_truncate(line, line->len - 1);
     }
-    return g_string_free(line, *line->str == '\0');
+    return g_string_free(line, n_read < 0 || *line->str == '\0');
 }
 
 char *
