@@ -82,7 +82,8 @@ msk_observe_host_recovery(MskRecovery *recovery, MskRecordTime missing_since)
     g_autofree char *reason = NULL;
 
     if (MSK_RECOVERY_STORE(recovery, msk_store_host_record, recovery->host->uuid, &record) !=
-        MSK_STORE_DONE) {
+            MSK_STORE_DONE ||
+        record == NULL) {
         msk_recovery_hold(recovery, "its host was removed");
         msk_recovery_end_if_held(recovery);
         return;

@@ -187,7 +187,8 @@ observe(MskRecovery *recovery)
     char reason[] = "that service has stopped";
 
     if (MSK_RECOVERY_STORE(recovery, msk_store_host_record, recovery->host->uuid, &record) !=
-        MSK_STORE_DONE) {
+            MSK_STORE_DONE ||
+        record == NULL) {
         msk_recovery_hold(recovery, "its host was removed");
         return;
     }
