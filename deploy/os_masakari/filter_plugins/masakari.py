@@ -84,6 +84,13 @@ def follow_options(segment: Mapping[str, Any]) -> list[list[str]]:
     return named + ([["--all-hosts"]] if boolean(segment.get("all_hosts", False)) else [])
 
 
+def followers(segments: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+    """The entries that follow Nova. That for all hosts is last, as it takes each host that no
+    other segment follows yet."""
+    return sorted(filter(follow_options, segments),
+                  key=lambda segment: ["--all-hosts"] in follow_options(segment))
+
+
 class FilterModule:
     """What Ansible looks for."""
 
@@ -91,4 +98,5 @@ class FilterModule:
         """The filters by name."""
         return {"masakari_url_host": url_host, "masakari_unit_settings": unit_settings,
                 "masakari_agent_packages": agent_packages, "masakari_agent_tools": agent_tools,
-                "masakari_deviceless": deviceless, "masakari_follow_options": follow_options}
+                "masakari_deviceless": deviceless, "masakari_follow_options": follow_options,
+                "masakari_followers": followers}

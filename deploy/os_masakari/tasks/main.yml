@@ -297,12 +297,10 @@
   environment: "{{ _masakari_without_proxy }}"
   register: _masakari_followed
   changed_when: _masakari_followed.rc == 0 and (_masakari_followed.stdout | from_json).result != 'unchanged'
-  loop: "{{ masakari_segments }}"
+  loop: "{{ masakari_segments | masakari_followers }}"
   loop_control:
     label: "{{ item.name }}"
-  when:
-    - _masakari_is_first_play_host
-    - item | masakari_follow_options | length > 0
+  when: _masakari_is_first_play_host
   tags:
     - masakari-config
     - masakari-segments
