@@ -471,6 +471,31 @@ msk_credentials_read(const MskCredentialsChoice *choice, char **environment, GEr
     return g_steal_pointer(&self);
 }
 
+char *
+msk_credentials_unused_endpoints(const MskCredentials *self)
+{
+    static const char *const services[] = {"compute", "placement", "instance_ha", "ha"};
+    static const char *const choices[] = {"endpoint_override", "endpoint",     "interface",
+                                          "region_name",       "service_type", "service_name"};
+    g_autoptr(GString) names = g_string_new(NULL);
+
+    for (size_t i = 0; i < G_N_ELEMENTS(services); i++) {
+        for (size_t k = 0; k < G_N_ELEMENTS(choices); k++) {
+            g_autofree char *key = g_strconcat(services[i], "_", choices[k], NULL);
+            g_autofree char *name = name_of(self, key);
+
+            if (get(self, key) != NULL) {
+                g_string_append_printf(names, "%s%s", names->len > 0 ? ", " : "", name);
+            }
+        }
+    }
+    return names->len > 0 ? g_strdup_printf("All endpoints are those of Keystone's catalog, chosen "
+                                            "by --os-interface and --os-region-name. Not used from "
+                                            "%s: %s",
+                                            self->origin, names->str)
+                          : NULL;
+}
+
 /* ---- the secret -------------------------------------------------------------------------- */
 
 const char *

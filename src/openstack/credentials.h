@@ -48,6 +48,10 @@ MskCredentials *msk_credentials_read(const MskCredentialsChoice *choice, char **
 void msk_credentials_free(MskCredentials *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskCredentials, msk_credentials_free)
 
+/** msk_credentials_unused_endpoints: Returns: (transfer full) (nullable) a sentence without its
+ * full stop, if settings such as compute_endpoint_override choose the endpoint of one service. */
+char *msk_credentials_unused_endpoints(const MskCredentials *self);
+
 /** msk_credentials_missing_secret: Returns: (static) (nullable) the variable that would give it,
  *  such as "OS_PASSWORD"; NULL if they have theirs. */
 const char *msk_credentials_missing_secret(const MskCredentials *self);

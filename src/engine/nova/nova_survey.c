@@ -122,6 +122,10 @@ msk_nova_add_placement(MskSurvey *survey, const GPtrArray *hypervisors)
         const MskHypervisor *hypervisor = g_ptr_array_index(hypervisors, i);
         MskTarget *host = g_hash_table_lookup(survey->by_name, hypervisor->host);
 
+        /* Ironic's room is never known, so it would seem to take any instance. */
+        if (host != NULL && host->uuid == NULL && hypervisor->is_proxy) {
+            host->is_usable = false;
+        }
         if (host != NULL && hypervisor->is_read && !host->is_room_known) {
             host->is_room_known = !hypervisor->is_partial;
             host->free = hypervisor->free;
@@ -203,8 +207,10 @@ recall_hypervisors(MskNovaState *state)
         copy = g_ptr_array_new_with_free_func((GDestroyNotify) msk_hypervisor_free);
         for (unsigned i = 0; i < state->hypervisors->len; i++) {
             const MskHypervisor *one = g_ptr_array_index(state->hypervisors, i);
+            MskHypervisor *same = msk_hypervisor_new(one->host, one->id);
 
-            g_ptr_array_add(copy, msk_hypervisor_new(one->host, one->id));
+            same->is_proxy = one->is_proxy;
+            g_ptr_array_add(copy, same);
         }
     }
     g_mutex_unlock(&state->lock);

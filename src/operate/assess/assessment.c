@@ -383,9 +383,16 @@ note_regions(json_t *notes, const Assessment *self)
 static json_t *
 list_notes(const Assessment *self)
 {
+    g_autofree char *unused = msk_credentials_unused_endpoints(self->credentials);
     json_t *notes = json_array();
 
     note_gaps(notes, self);
+    for (unsigned i = 0; i < self->forecast.notes->len; i++) {
+        note(notes, "%s", (const char *) self->forecast.notes->pdata[i]);
+    }
+    if (unused != NULL) {
+        note(notes, "%s.", unused);
+    }
     note_instances(notes, self->forecast.verdicts);
     note_regions(notes, self);
     note(notes,
@@ -434,9 +441,8 @@ describe(const Assessment *self)
     return root;
 }
 
-json_t *
-msk_assess(MskConfig *config, const MskCredentials *credentials, bool ignores_segments,
-           GError **error)
+static json_t *
+assess(MskConfig *config, const MskCredentials *credentials, bool ignores_segments, GError **error)
 {
     g_auto(Assessment) self = {.credentials = credentials, .is_complete = true};
     MskNovaLink *nova = log_in(&self, config, error);
@@ -450,4 +456,21 @@ msk_assess(MskConfig *config, const MskCredentials *credentials, bool ignores_se
         read_segments(&self, nova);
     }
     return make_forecast(&self, config, nova, error) ? describe(&self) : NULL;
+}
+
+json_t *
+msk_assess(MskConfig *config, const MskCredentials *credentials, bool ignores_segments,
+           GError **error)
+{
+    g_autofree char *unused = msk_credentials_unused_endpoints(credentials);
+    g_autoptr(GError) cause = NULL;
+    json_t *root = assess(config, credentials, ignores_segments, &cause);
+
+    /* An operator overrides an endpoint because that of the catalog does not work. */
+    if (root == NULL && unused != NULL) {
+        g_set_error(error, MSK_ERROR, cause->code, "%s. %s", cause->message, unused);
+    } else if (root == NULL) {
+        g_propagate_error(error, g_steal_pointer(&cause));
+    }
+    return root;
 }

@@ -5,7 +5,9 @@
 #include "base/host_name.h"
 #include "base/text.h"
 #include "checks/host_advice.h"
+#include "checks/results.h"
 #include "engine/core/host_backend.h"
+#include "engine/nova/nova_survey.h"
 #include "engine/plan/lapses.h"
 #include "program/find.h"
 
@@ -628,6 +630,71 @@ msk_view_instances(const MskViewQuery *query, GError **error)
 
 /* ---- without a database ------------------------------------------------------------------ */
 
+/* Frees @host with its instances. */
+static void
+remove_host(MskSurvey *survey, MskTarget *host)
+{
+    for (unsigned i = 0; i < survey->groups->len; i++) {
+        MskGroup *group = g_ptr_array_index(survey->groups, i);
+
+        for (unsigned k = 0; g_ptr_array_find(group->hosts, host, &k);) {
+            g_ptr_array_remove_index(group->hosts, k);
+            g_ptr_array_remove_index(group->members, k);
+        }
+    }
+    g_hash_table_remove(survey->by_name, host->name);
+    g_ptr_array_remove(survey->cloud.hosts, host);
+}
+
+/* These would join no segment. An Ironic without nodes has no hypervisor at all. */
+static void
+leave_out_proxies(MskForecastView *self, const GPtrArray *hypervisors)
+{
+    g_autoptr(GHashTable) by_host = g_hash_table_new(g_str_hash, g_str_equal);
+    g_autoptr(GPtrArray) hosts = g_ptr_array_new();
+    g_auto(MskNames) names = {0};
+
+    for (unsigned i = 0; i < hypervisors->len; i++) {
+        MskHypervisor *one = g_ptr_array_index(hypervisors, i);
+
+        g_hash_table_insert(by_host, one->host, one);
+    }
+    g_ptr_array_extend(hosts, self->survey->cloud.hosts, NULL, NULL);
+    for (unsigned i = 0; i < hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(hosts, i);
+        const MskHypervisor *its = g_hash_table_lookup(by_host, host->name);
+        bool is_idle = host->is_reachable && (host->instances == NULL || host->instances->len == 0);
+
+        if (host->uuid == NULL && (its != NULL ? its->is_proxy : is_idle)) {
+            msk_names_add_name(&names, host->name);
+            remove_host(self->survey, host);
+        }
+    }
+    if (names.n > 0) {
+        g_ptr_array_add(
+            self->notes,
+            g_strdup_printf("The compute services of Ironic and VMware, and those without "
+                            "a hypervisor, are left out with their instances, which "
+                            "Nova cannot evacuate: %s.",
+                            msk_names_text(&names)));
+    }
+}
+
+static void
+add_hypervisors(MskForecastView *self)
+{
+    g_autoptr(GError) error = NULL;
+    g_autoptr(GPtrArray) hypervisors =
+        msk_nova_read_placement(self->opened->context.compute, &error);
+
+    if (hypervisors == NULL) {
+        msk_survey_add_gap(self->survey, "the room on the hosts", error);
+        return;
+    }
+    msk_nova_add_placement(self->survey, hypervisors);
+    leave_out_proxies(self, hypervisors);
+}
+
 static void
 assume_one_segment(MskSurvey *survey)
 {
@@ -659,9 +726,11 @@ msk_forecast_view_read_without_records(MskOperatorContext *opened, const GPtrArr
         (void) msk_survey_add_host(
             self->survey, host, host->on_maintenance ? MSK_HOST_MAINTENANCE : MSK_HOST_IN_SERVICE);
     }
+    self->survey->skips_placement = true;
     if (!msk_survey_read(self->survey, &opened->context, error)) {
         return false;
     }
+    add_hypervisors(self);
     if (hosts == NULL) {
         assume_one_segment(self->survey);
     }

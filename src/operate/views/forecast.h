@@ -38,7 +38,7 @@ bool msk_forecast_view_read_what_if(const MskViewQuery *query, MskForecastView *
 bool msk_forecast_view_read_instances(const MskViewQuery *query, MskForecastView *self,
                                       GError **error);
 /**
- * msk_forecast_view_read_without_records: as that of instances, with no database and no notes.
+ * msk_forecast_view_read_without_records: as that of instances, for Nova and with no database.
  * @opened: (transfer full)
  * @hosts: (nullable) (element-type MskHost) NULL: all compute hosts are in one segment.
  */

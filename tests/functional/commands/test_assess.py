@@ -85,6 +85,35 @@ def test_an_openrc_file_is_enough_and_nothing_is_changed(cloud, tmp_path):
     assert {path.name for path in tmp_path.iterdir()} == {"openrc", "masakari.conf"}
 
 
+def test_ironic_and_vmware_are_left_out(cloud, tmp_path):
+    cloud.hosts["cmp1"].memory = 64000
+    cloud.boot("cmp1", "huge", ram=8000)
+    cloud.add_host("ironic", hypervisor_type="ironic", has_inventory=False)
+    cloud.add_host("no-nodes", hypervisor_type=None)
+    cloud.add_host("vcenter", hypervisor_type="VMware vCenter Server")
+    cloud.group("anti-affinity", cloud.boot("ironic", "metal"), cloud.boot("cmp2", "etcd"))
+    _, found = assess(tmp_path, "openrc", typed="pw")
+    assert [host["name"] for host in found["hosts"]] == ["cmp1", "cmp2", "cmp3"]
+    assert outcomes(found) == {"web": BACK, "etcd": BACK, "huge": ("stays", "no_room")}
+    assert "cannot evacuate: ironic, no-nodes, vcenter." in " ".join(found["notes"])
+
+    del cloud.hosts["no-nodes"]
+    with Site(cloud) as site:
+        site.segment_of("auto", "cmp1", "cmp2", "cmp3")
+        known = json.loads(
+            run_status(site.services, "what-if", "cmp1", "--ignore-lapses", "--json").stdout)
+        assert outcomes(known) == {"web": BACK, "huge": ("stays", "no_room")}
+
+
+def test_an_endpoint_that_is_not_used_is_named(cloud, tmp_path):
+    (tmp_path / "clouds.yaml").write_text(json.dumps({"clouds": {"lab": {
+        "auth": {"auth_url": f"{cloud.url}/v3", "username": "me", "project_id": "p7"},
+        "compute_endpoint_override": cloud.url, "image_endpoint_override": cloud.url}}}))
+    said = "Not used from cloud 'lab' in clouds.yaml: compute_endpoint_override"
+    assert f"{said}." in " ".join(assess(tmp_path, "clouds.yaml", typed="pw")[1]["notes"])
+    assert said in refusal(tmp_path, "clouds.yaml", "--os-region-name", "Two")
+
+
 def test_a_configuration_file_that_is_named_gives_the_rules(cloud, tmp_path):
     (tmp_path / "m.conf").write_text(
         f"[DEFAULT]\nlog_dir = {tmp_path}\n[host_failure]\nevacuate_all_instances = false\n")
