@@ -17,6 +17,11 @@
 #define MIB_PER_GIB     1024.0
 #define GATEWAY_TIMEOUT 504
 
+#define LOCAL_DISK_REMEDY                                                                          \
+    ", or set [host_failure] evacuate_local_disk_instances = false; if all hosts share Nova's "    \
+    "disks (Ceph, NFS), set [host_failure] shared_instance_disks = true, or run "                  \
+    "masakari-instancemonitor there, which recognizes shared disks"
+
 /* ---- reading ----------------------------------------------------------------------------- */
 
 static void
@@ -202,8 +207,7 @@ tell_lapses(const GArray *verdicts, GPtrArray *findings)
     for (MskReason reason = 0; reason < MSK_N_REASONS; reason++) {
         const MskReasonType *type = msk_reason_type(reason);
 
-        /* The finding observe_only says it all. */
-        if (names[reason].n > 0 && !msk_is_read_only()) {
+        if (names[reason].n > 0) {
             msk_found(findings, MSK_AS(MSK_FOUND_PROTECTION_LAPSED, .object = type->name),
                       "follow the remedies of the other findings",
                       "%u of %u instances are not protected (%s): %s", names[reason].n,
@@ -284,6 +288,14 @@ tell_protection(const MskCheckRun *run, const GArray *verdicts, GPtrArray *findi
         n_recovered += verdict->fate == MSK_FATE_RECOVERED ? 1 : 0;
         n_excluded += msk_reason_type(verdict->reason)->cause == MSK_CAUSE_EXCLUSION ? 1 : 0;
     }
+    /* The finding is observe_only, at the top of a long list. */
+    if (msk_is_read_only()) {
+        msk_found_skipped(findings, "protection",
+                          "nothing is protected by this engine: it only observes. If it acted, %u "
+                          "of %u instances would find another host",
+                          n_recovered, verdicts->len - n_excluded);
+        return;
+    }
     if (tell_lapses(verdicts, findings) > 0 || n_recovered == 0 ||
         n_recovered + n_excluded < verdicts->len) {
         return;
@@ -352,23 +364,19 @@ tell_local_disks(const MskCheckRun *self, const GArray *verdicts, GPtrArray *fin
         return;
     }
     if (local.n > 0) {
-        msk_found(
-            findings, MSK_AS(MSK_FOUND_LOCAL_DISKS),
-            "boot such instances from volumes, or set [host_failure] evacuate_local_disk_instances "
-            "= false; if all hosts share Nova's disks (Ceph, NFS), say so with --shared-storage",
-            "%u instances have a local disk: an evacuation rebuilds them from their image, "
-            "and THEIR DATA IS LOST: %s",
-            local.n, msk_names_text(&local));
+        msk_found(findings, MSK_AS(MSK_FOUND_LOCAL_DISKS),
+                  "boot such instances from volumes" LOCAL_DISK_REMEDY,
+                  "%u instances have a local disk: an evacuation rebuilds them from their image, "
+                  "and THEIR DATA IS LOST: %s",
+                  local.n, msk_names_text(&local));
     }
     if (ephemeral.n > 0) {
-        msk_found(
-            findings, MSK_AS(MSK_FOUND_LOCAL_DISKS),
-            "keep important data on volumes, or set [host_failure] evacuate_local_disk_instances = "
-            "false; if all hosts share Nova's disks (Ceph, NFS), say so with --shared-storage",
-            "%u instances boot from a volume, but their flavor has an ephemeral disk: an "
-            "evacuation "
-            "gives them an empty one, and ITS DATA IS LOST: %s",
-            ephemeral.n, msk_names_text(&ephemeral));
+        msk_found(findings, MSK_AS(MSK_FOUND_LOCAL_DISKS),
+                  "keep important data on volumes" LOCAL_DISK_REMEDY,
+                  "%u instances boot from a volume, but their flavor has an ephemeral disk: an "
+                  "evacuation "
+                  "gives them an empty one, and ITS DATA IS LOST: %s",
+                  ephemeral.n, msk_names_text(&ephemeral));
     }
 }
 

@@ -534,7 +534,7 @@ msk_check_watchers(MskCheck *self)
         msk_found_ok(self->findings, SUBJECT,
                      "the engine watches %s through heartbeats and verified fence devices%s",
                      msk_names_text(&by_device),
-                     self->run->engine->host.fences_silent_hosts
+                     self->run->engine->host.fences_silent_hosts || self->run->engine->observes
                          ? ""
                          : "; a power cut is recovered, but a frozen host only with [host_failure] "
                            "fence_silent_hosts");

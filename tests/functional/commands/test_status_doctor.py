@@ -119,7 +119,8 @@ def test_an_ephemeral_disk_is_a_local_one():
         nova.boot("cmp1", "plain")
         nova.boot("cmp1", "scratch", ephemeral=10)
         _, lines = doctor(site.services)
-        one(lines, "WARNING", "disks", "ephemeral disk", "DATA IS LOST: scratch;")
+        one(lines, "WARNING", "disks", "ephemeral disk", "DATA IS LOST: scratch;",
+            "shared_instance_disks = true")
         assert sum(" disks: " in line for line in lines) == 1, lines
         one(doctor(site.services, "--shared-storage")[1], "OK", "disks", "as you say")
 
