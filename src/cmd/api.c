@@ -14,6 +14,7 @@
 #include "api/check_in_desk.h"
 #include "api/policy_rules.h"
 #include "base/error.h"
+#include "base/read_only.h"
 #include "net/http_listen.h"
 #include "program/compute_new.h"
 #include "program/listen_check.h"
@@ -93,6 +94,14 @@ find_inherited(MskHttpServerOptions *options, GError **error)
                     "the service manager passed %u sockets, the API listens on one: leave one "
                     "ListenStream= in its socket unit ([::]:port takes IPv4 as well)",
                     n_fds);
+        return false;
+    }
+    if (n_fds == 1 && msk_is_read_only() && msk_http_listener_port(fd) != options->port) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "the service manager passed a socket on port %u, where an observer would take "
+                    "the notifications for a Masakari that acts. Run 'systemctl disable --now "
+                    "masakari-api.socket', or give it the port of [DEFAULT] observer_listen_port",
+                    (unsigned) msk_http_listener_port(fd));
         return false;
     }
     options->inherited_fd = n_fds == 1 ? fd : 0;

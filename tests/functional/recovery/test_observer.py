@@ -10,10 +10,11 @@ import sqlite3
 import pytest
 
 from fakes.nova import ModelNova
+from functional.api.test_api_tls import activate
 from functional.commands.test_manage_inventory import done, inventory, manage
 from kit.host import wait_until
 from kit.pacemaker.fencing import Agents, Machine, write_devices
-from kit.product.doctor import doctor
+from kit.product.doctor import doctor, one
 from kit.product.forecast import run_status
 from kit.product.observer import make_observer, observations, wait_observed
 from kit.product.ops import Ops
@@ -188,8 +189,10 @@ def test_no_command_and_no_check_acts():
             code, _, answer = Ops(site.rest).call("POST", path, {})
             assert code == 409 and "only observes" in str(answer), path
         done(site.services, "host maintenance cmp2 on")
-        assert "so this engine protects nothing" in " ".join(
-            " ".join(doctor(site.services)[1]).split())
+        status, lines = doctor(site.services)
+        assert status > 0 and not any("a power cut is recovered" in line for line in lines)
+        one(lines, "WARNING", "configuration", "so this engine protects nothing")
+        one(lines, "SKIPPED", "protection", "nothing is protected", "1 of 1 instances")
         assert nova.calls["diagnostics"] == 0
 
 
@@ -205,6 +208,17 @@ def test_a_reload_does_not_end_the_observation():
         nova.kill_host("cmp1", ago_s=90)
         site.finish(site.report())
         wait_observed(site.services, "fence")
+
+
+def test_the_api_refuses_the_socket_unit_of_production():
+    with Services() as services, socket.create_server(("127.0.0.1", 0)) as listener:
+        make_observer(services).db_sync()
+        popen, log = activate(services, [listener])
+        try:
+            assert popen.wait(60) == EX_CONFIG
+        finally:
+            popen.kill()
+        assert "disable --now masakari-api.socket" in log.read_text()
 
 
 # -- the database
