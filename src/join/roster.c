@@ -243,7 +243,7 @@ msk_roster_obstacle(const MskRoster *self, const MskRosterEntry *entry)
         return g_strdup("Nova lists no hypervisor there yet");
     case MSK_STANDING_REMOVED:
         return segment != NULL ? g_strconcat("removed by an operator from segment ", segment, NULL)
-               : entry->place->is_removed
+               : entry->place != NULL && entry->place->is_removed
                    ? g_strdup("removed by an operator")
                    : g_strdup("removed by an operator together with a segment");
     case MSK_STANDING_DOWN:

@@ -157,6 +157,10 @@ follow_records(const MskJob *job)
     if (result == MSK_STORE_DONE) {
         result = msk_store_host_overview(context->store, &overview, &error);
     }
+    if (result != MSK_STORE_DONE) {
+        msk_outage_log_add(context->outages, result, error);
+        return;
+    }
     for (unsigned i = 0; result != MSK_STORE_FAILED && i < overview.troubled->len; i++) {
         const MskHostRecord *record = g_ptr_array_index(overview.troubled, i);
 
