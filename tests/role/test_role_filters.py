@@ -100,3 +100,9 @@ def test_the_plugin_is_installed_once_without_a_download(tmp_path):
     assert said[0].endswith("The plugin was installed.\n") and said[1] == "", said
     entry_points, = tmp_path.glob("lib/*/site-packages/masakari_c_client-*/entry_points.txt")
     assert "ha_summary" in entry_points.read_text(encoding="utf-8")
+
+
+def test_the_segment_for_all_hosts_follows_last():
+    segments = [{"name": "rest", "all_hosts": "yes"}, {"name": "fixed", "hosts": ["cmp1"]},
+                {"name": "gpu", "aggregate": "gpu"}, {"name": "east", "zone": "east"}]
+    assert [one["name"] for one in FILTERS["followers"](segments)] == ["gpu", "east", "rest"]
