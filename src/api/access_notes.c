@@ -11,6 +11,8 @@
  * Behind a load balancer each API gets only some of these requests. */
 #define REFUSAL_US (60 * G_TIME_SPAN_SECOND)
 #define ADMIN_US   (5 * G_TIME_SPAN_MINUTE)
+/* Of the API's own account. No request may follow, so this lasts until an engine has tried it. */
+#define ACCOUNT_US (3 * G_TIME_SPAN_MINUTE)
 
 typedef struct {
     MskProblemKind kind;
@@ -58,6 +60,7 @@ end_of(MskProblemKind kind)
 {
     return kind == MSK_PROBLEM_TOKEN_REFUSED   ? g_get_monotonic_time() + REFUSAL_US
            : kind == MSK_PROBLEM_ADMIN_MONITOR ? g_get_monotonic_time() + ADMIN_US
+           : kind == MSK_PROBLEM_REFUSED       ? g_get_monotonic_time() + ACCOUNT_US
                                                : INT64_MAX;
 }
 

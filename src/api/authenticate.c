@@ -256,16 +256,23 @@ refuse(MskApiCall *call)
 static void
 answer_unavailable(MskApiCall *call, const GError *error)
 {
+    bool is_refused = g_error_matches(error, MSK_ERROR, MSK_ERROR_DENIED);
+
     log_error("a token cannot be validated, so its request is refused; check Keystone: %s",
               error->message);
+    if (is_refused) {
+        msk_access_notes_add(call->settings->notes, MSK_PROBLEM_REFUSED,
+                             "Keystone refuses the account of the running masakari-api");
+    }
     if (call->settings->auth->delays_decision) {
         refuse(call);
         return;
     }
-    if (g_error_matches(error, MSK_ERROR, MSK_ERROR_DENIED)) {
+    if (is_refused) {
         msk_fault_plain(call, 503,
                         "Keystone refuses the account of masakari-api, so no token can be checked. "
-                        "Correct [keystone_authtoken] in masakari.conf; the log has the cause.");
+                        "Correct [keystone_authtoken] in masakari.conf, and restart masakari-api; "
+                        "the log has the cause.");
         return;
     }
     msk_fault_plain(call, 503,

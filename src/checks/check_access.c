@@ -46,6 +46,17 @@ tell_refused(MskCheck *self, const MskProblem *problem)
               problem->remedy, "%s, so its notifications are refused", problem->cause);
 }
 
+/* The API keeps the password with which it has started, whatever the file says by now. The role's
+ * check_config.sh knows by "on HOST, " that this says nothing about a new file. */
+static void
+tell_locked_out(MskCheck *self, const char *api, const MskProblem *problem)
+{
+    msk_found(
+        self->findings, MSK_AS(MSK_FOUND_PASSWORD_REFUSED, .object = api),
+        "restart masakari-api and masakari-engine there, once [keystone_authtoken] is correct",
+        "on %s, %s, so that API refuses all tokens", api, problem->cause);
+}
+
 /* @told: the causes so far. Behind a load balancer several APIs see the same monitor.
  * Returns: whether this API has no authentication. */
 static bool
@@ -59,6 +70,8 @@ tell_of_api(MskCheck *self, const MskCheckIn *api, GHashTable *told)
         if (problem->kind == MSK_PROBLEM_OPEN || problem->kind == MSK_PROBLEM_OPEN_LOCALLY) {
             tell_open(self, api->hostname, problem);
             is_open = true;
+        } else if (problem->kind == MSK_PROBLEM_REFUSED) {
+            tell_locked_out(self, api->hostname, problem);
         } else if (problem->kind == MSK_PROBLEM_TOKEN_REFUSED &&
                    g_hash_table_add(told, problem->cause)) {
             tell_refused(self, problem);

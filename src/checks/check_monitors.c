@@ -248,8 +248,8 @@ tell_of_running(const Subject *self)
         return;
     }
     tell_problem(self, MSK_PROBLEM_BLIND, MSK_FOUND_MONITOR_BLIND, "would report no failure");
-    /* Its name would be the cause. */
-    if (!msk_sender_is_misnamed(self->sender)) {
+    /* Its name would be the cause. An API is refused by Keystone; see check_access.c. */
+    if (!msk_sender_is_misnamed(self->sender) && check_in->kind != MSK_SENDER_API) {
         tell_problem(self, MSK_PROBLEM_REFUSED, MSK_FOUND_MONITOR_REFUSED,
                      "cannot deliver its notifications");
     }

@@ -497,6 +497,40 @@ could_not_see(const MskCheckRun *self, MskCheckId end, const MskFinding *stored)
     return false;
 }
 
+/* The engine of this machine keeps the passwords with which it has started. So its finding stands
+ * although those of the file work. Its object can end with the machine; see name_machine(). */
+static bool
+is_of_old_password(const MskFinding *stored, const GPtrArray *fresh)
+{
+    if (stored->machine == NULL || stored->object == NULL ||
+        !g_str_equal(stored->name, msk_finding_type(MSK_FOUND_PASSWORD_REFUSED)->name)) {
+        return false;
+    }
+    for (unsigned i = 0; i < fresh->len; i++) {
+        const MskResult *one = g_ptr_array_index(fresh, i);
+
+        if (msk_result_is(one, MSK_FOUND_PASSWORD_REFUSED) && one->finding.machine == NULL &&
+            g_str_has_prefix(stored->object, one->finding.object)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void
+add_old_password(GPtrArray *all, const MskFinding *stored)
+{
+    char remedy[] = "restart masakari-engine and masakari-api, which keep the passwords that "
+                    "masakari.conf had when they started; this finding then clears within a minute";
+    g_autofree char *text =
+        g_strconcat(stored->text, " (found by the running masakari-engine)", NULL);
+    MskFinding shown = *stored;
+
+    shown.text = text;
+    shown.remedy = remedy;
+    msk_results_add_stored(all, &shown);
+}
+
 static void
 add_stored(const MskCheckRun *self, MskCheckId end, GPtrArray *all)
 {
@@ -514,6 +548,8 @@ add_stored(const MskCheckRun *self, MskCheckId end, GPtrArray *all)
             same->since = stored->since;
         } else if (could_not_see(self, end, stored)) {
             msk_results_add_stored(all, stored);
+        } else if (is_of_old_password(stored, all)) {
+            add_old_password(all, stored);
         }
     }
 }
