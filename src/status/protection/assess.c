@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/read_only.h"
 #include "base/wrap.h"
+#include "checks/results.h"
 #include "operate/assess/assessment.h"
 #include "status/common/commands.h"
 #include "status/common/output.h"
@@ -82,6 +83,33 @@ add_heading(GString *out, const json_t *root)
     add_line(out, "", "Assessed %s%s%s. Nothing was changed.", msk_text_at(cloud, "auth_url"),
              region != NULL ? ", region " : "", region != NULL ? region : "");
     add_line(out, "", "%s", msk_text_at(json_object_get(root, "masakari"), "text"));
+    g_string_append_c(out, '\n');
+}
+
+/* The forecast asks what would happen, so it would hide a failure that has happened. */
+static void
+add_down_hosts(GString *out, const json_t *hosts)
+{
+    g_auto(MskNames) names = {0};
+    unsigned n = 0;
+
+    for (size_t i = 0; i < json_array_size(hosts); i++) {
+        const json_t *host = json_array_get(hosts, i);
+
+        if (g_str_equal(msk_text_at(host, "state"), "down")) {
+            msk_names_add_name(&names, msk_text_at(host, "name"));
+            n += msk_number_at(json_object_get(host, "counts"), "instances");
+        }
+    }
+    if (names.n == 0) {
+        return;
+    }
+    const char *them = names.n == 1 ? "it" : "them";
+
+    add_line(out, "", "DOWN NOW: Nova shows host%s %s as down, with %u instance%s on %s.",
+             names.n == 1 ? "" : "s", msk_names_text(&names), n, n == 1 ? "" : "s", them);
+    add_line(out, "", "The figures below count %s as yet to fail, and move no instance to %s.",
+             them, them);
     g_string_append_c(out, '\n');
 }
 
@@ -202,6 +230,7 @@ as_text(const json_t *root, bool lists_all)
     GString *out = g_string_new(NULL);
 
     add_heading(out, root);
+    add_down_hosts(out, json_object_get(root, "hosts"));
     add_totals(out, root);
     add_hosts(out, json_object_get(root, "hosts"));
     add_instances(out, json_object_get(root, "instances"), lists_all);

@@ -85,6 +85,15 @@ def test_an_openrc_file_is_enough_and_nothing_is_changed(cloud, tmp_path):
     assert {path.name for path in tmp_path.iterdir()} == {"openrc", "masakari.conf"}
 
 
+def test_a_host_that_is_down_is_named_before_the_figures(cloud, tmp_path):
+    assert "DOWN NOW" not in words(run_assess(tmp_path, "openrc", typed="pw"))
+    cloud.boot("cmp3", "db")
+    cloud.boot("cmp3", "mail")
+    cloud.kill_host("cmp3", ago_s=90)
+    before = words(run_assess(tmp_path, "openrc", typed="pw")).partition("would survive")[0]
+    assert "DOWN NOW: Nova shows host cmp3 as down, with 2 instances on it." in before
+
+
 def test_ironic_and_vmware_are_left_out(cloud, tmp_path):
     cloud.hosts["cmp1"].memory = 64000
     cloud.boot("cmp1", "huge", ram=8000)
