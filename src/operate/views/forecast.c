@@ -529,6 +529,29 @@ plan_failure(MskForecastView *self, GPtrArray *hosts)
     }
 }
 
+static void
+note_unprotected_targets(MskForecastView *self)
+{
+    g_autoptr(GHashTable) named = g_hash_table_new(g_str_hash, g_str_equal);
+    g_auto(MskNames) names = {0};
+
+    for (unsigned i = 0; i < self->verdicts->len; i++) {
+        const MskVerdict *verdict = &g_array_index(self->verdicts, MskVerdict, i);
+
+        if (msk_verdict_target_name(verdict) != NULL && verdict->target->segment_uuid == NULL &&
+            g_hash_table_add(named, verdict->target->name)) {
+            msk_names_add_name(&names, verdict->target->name);
+        }
+    }
+    if (names.n > 0) {
+        g_ptr_array_add(self->notes,
+                        g_strdup_printf("Instances would be unprotected on %s, which %s in no "
+                                        "segment. To protect them there, run: masakari-manage "
+                                        "host add HOST --segment SEGMENT",
+                                        msk_names_text(&names), names.n == 1 ? "is" : "are"));
+    }
+}
+
 bool
 msk_forecast_view_read_what_if(const MskViewQuery *query, MskForecastView *self, GError **error)
 {
@@ -549,6 +572,7 @@ msk_forecast_view_read_what_if(const MskViewQuery *query, MskForecastView *self,
     plan_failure(self, self->failed);
     count_fates(self, false);
     choose_lapses(self, false);
+    note_unprotected_targets(self);
     add_notes(self);
     return true;
 }

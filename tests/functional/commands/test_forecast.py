@@ -46,6 +46,17 @@ def assert_came_true(nova, verdicts):
             assert server.host == verdict["host"] and server.actions == [], name
 
 
+def test_a_target_in_no_segment_gets_a_note():
+    with ModelNova(hosts=("cmp1", "cmp2")) as nova, Site(nova) as site:
+        nova.boot("cmp1", "web")
+        site.segment_of("auto", "cmp1")
+        question = ("what-if", "cmp1", "--ignore-lapses")
+        assert "unprotected on cmp2, which is in no segment" in run_status(site.services,
+                                                                           *question).stdout
+        site.segment_of("auto", "cmp2", name="other")
+        assert "in no segment" not in run_status(site.services, *question).stdout
+
+
 def test_each_reason_with_nova():
     with ModelNova() as nova, Site(nova, **ONE_ATTEMPT) as site:
         nova.minor = 96
