@@ -52,15 +52,17 @@ tell_outside(const MskRoster *roster, const MskRosterEntry *entry, GPtrArray *fi
         msk_found(findings, about, remedy, "Nova does not have " MSK_HOST " in %s", own_text);
         return;
     }
-    g_autofree char *from = msk_quoted(own->segment);
     g_autofree char *to = msk_quoted(entry->claim->segment);
-    g_autofree char *other_text = describe(entry->claim);
+    g_autofree char *other_source = msk_source_text(entry->claim);
     g_autofree char *remedy =
         g_strdup_printf("correct that in Nova, or move it: masakari-manage host remove " MSK_HOST
                         " && masakari-manage host add " MSK_HOST " --segment %s",
                         to);
 
-    msk_found(findings, about, remedy, "segment %s has " MSK_HOST " of %s", from, other_text);
+    msk_found(findings, about, remedy,
+              MSK_HOST " is no longer in %s, but is still a member of that segment; segment %s "
+                       "would take it, as it follows %s",
+              own_text, to, other_source);
 }
 
 static void

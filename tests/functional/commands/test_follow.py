@@ -173,6 +173,8 @@ def test_what_an_engine_leaves_to_the_operator_is_a_finding(site):
     found = wait_found(site, "host_outside_source@cmp1", "host_outside_source@cmp2",
                        "host_claimed_twice@both", "host_in_no_segment@gone")
     assert members(site) == {"a": "cmp1 cmp2 spare", "b": "cmp3"}
+    assert found["host_outside_source@cmp2"]["text"].startswith(
+        "cmp2 is no longer in aggregate rack1, which segment a follows")
     assert "removed by an operator" in found["host_in_no_segment@gone"]["text"]
     for key in ("host_outside_source@cmp1", "host_outside_source@cmp2", "host_in_no_segment@gone"):
         for line in found[key]["remedy"].rpartition(": ")[2].split(" && "):
