@@ -21,6 +21,13 @@
 
 #include <string.h>
 
+/* Returns: (static) what the engines do with failures. */
+static const char *
+treatment(const MskOperation *op)
+{
+    return msk_store_is_observers(op->store) ? "observed" : "recovered";
+}
+
 static MskInventory
 inventory_of(const MskOperation *op)
 {
@@ -223,9 +230,10 @@ msk_operate_segment_update(MskOperation *op, GError **error)
     if (!is_done(op, result, segment, "segment", segment->name, error)) {
         return false;
     }
-    msk_operation_say(op, "Segment %s has recovery method %s, and is %s.", changes->name,
+    msk_operation_say(op, "Segment %s has recovery method %s, and is %s%s.", changes->name,
                       changes->recovery_method,
-                      changes->enabled ? "enabled" : "disabled: its failures are not recovered");
+                      changes->enabled ? "enabled" : "disabled: its failures are not ",
+                      changes->enabled ? "" : treatment(op));
     return true;
 }
 
@@ -277,9 +285,8 @@ msk_operate_segment_remove(MskOperation *op, GError **error)
     const char *plural = hosts->len == 1 ? "" : "s";
 
     if (hosts->len > 0 &&
-        msk_operation_warn(op,
-                           "Segment %s has %u host%s, whose failures will no longer be recovered.",
-                           segment->name, hosts->len, plural)) {
+        msk_operation_warn(op, "Segment %s has %u host%s, whose failures will no longer be %s.",
+                           segment->name, hosts->len, plural, treatment(op))) {
         return true;
     }
     if (msk_operation_end_dry_run(op)) {
@@ -462,7 +469,7 @@ msk_operate_host_remove(MskOperation *op, GError **error)
         !name_unstopped_instances(op, status, error)) {
         return false;
     }
-    if (is_unfinished) {
+    if (is_unfinished && !msk_store_is_observers(op->store)) {
         msk_operation_say(
             op,
             "Instances that are down on it are no longer recovered. To have them evacuated, "
@@ -511,6 +518,10 @@ end_maintenance_of_failed(MskOperation *op, const MskHostRecord *status, GError 
     if (!msk_end_maintenance(&who, status->host, error)) {
         return false;
     }
+    if (msk_store_is_observers(op->store)) {
+        msk_operation_say(op, "Host %s is no longer on maintenance.", status->host->name);
+        return true;
+    }
     msk_operation_say(op,
                       "Host %s is no longer on maintenance, and %s. Once it runs, "
                       "take it back with: masakari-manage host return %s",
@@ -556,11 +567,11 @@ msk_operate_host_maintenance(MskOperation *op, GError **error)
         return false;
     }
     msk_operation_say(op,
-                      is_on ? "Host %s is on maintenance: its failures are not recovered."
+                      is_on ? "Host %s is on maintenance: its failures are not %s."
                       : msk_host_is_alive(status)
-                          ? "Host %s is back in service: its failures are recovered again."
+                          ? "Host %s is back in service: its failures are %s again."
                           : "Host %s is no longer on maintenance. It is missing, so it is "
-                            "recovered now; see 'masakari-status hosts'.",
-                      host->name);
+                            "%s now; see 'masakari-status hosts'.",
+                      host->name, treatment(op));
     return is_on || advise_after_drain(op, host, error);
 }

@@ -129,6 +129,12 @@ msk_operation_run(MskOperation *self, GError **error)
     bool is_done = msk_check_reason(reason, error) && run_command(self, error);
 
     self->actor.reason = typed;
+    /* An operator must not believe that this has held the Masakari that acts. */
+    if (is_done && self->result != MSK_OPERATION_DRY_RUN && msk_store_is_observers(self->store) &&
+        !g_str_has_prefix(self->command, "observer ")) {
+        msk_operation_say(self, "This applies only to the observer's own copy, and has no effect "
+                                "on a Masakari that acts.");
+    }
     if (is_done && self->result != MSK_OPERATION_DRY_RUN) {
         g_autofree char *wakeup_dir = msk_service_wakeup_dir(self->config);
 
