@@ -79,7 +79,8 @@ const FAILURE_RESULTS = {
     needs_operator: ["failed", "needs you"], open: ["running", "not recovered yet"],
     left_down: ["held", "left down"], unknown: ["held", "result unknown"],
     recovered: ["done", "recovered"], false_alarm: ["ignored", "false alarm"],
-    nothing_to_recover: ["ignored", "nothing to recover"] };
+    nothing_to_recover: ["ignored", "nothing to recover"],
+    host_back: ["ignored", "the host is back"] };
 
 /** @type {Record<Outage["result"], Tone>} In the order in which they are listed. */
 const OUTAGE_TONES = { down: "failed", left_down: "held", unknown: "held", back: "step",

@@ -183,7 +183,7 @@ interface Failure {
     title: string;
     host: string;
     result: "needs_operator" | "open" | "left_down" | "unknown" | "recovered" | "false_alarm" |
-        "nothing_to_recover";
+        "nothing_to_recover" | "host_back";
     began_at: Time;
     ended_at: Time | null;
     reason: string | null;
@@ -207,6 +207,7 @@ interface Observation {
     text: string;
     reason: string;
     missing: boolean;
+    last_heard_at: Time | null;
     noticed_at: Time;
     decided_at: Time | null;
     back_at: Time | null;

@@ -83,7 +83,9 @@ function drawObservations({ observations }, maxInstances) {
                 h("small", null, one.decided_at !== null ? "at " : "from ",
                   time(one.decided_at ?? one.noticed_at))),
             labelled("Why", one.reason),
-            h("p.soft", null, "Noticed at ", time(one.noticed_at), ".",
+            h("p.soft", null,
+              one.last_heard_at !== null && ["Last heard at ", time(one.last_heard_at), ". "],
+              "Noticed at ", time(one.noticed_at), ".",
               one.missing && " The host is still missing.",
               one.back_at !== null && [" The host was back at ", time(one.back_at), "."]),
             drawPlan(one, maxInstances)));

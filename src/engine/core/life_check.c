@@ -41,15 +41,40 @@ add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
     return msk_liveness_add_check(record, self->check) || joins_storm;
 }
 
+void
+msk_note_last_heard(MskRecordChange *change, const MskLifeCheck *check)
+{
+    const MskHostRecord *record = change->host;
+    MskRecordTime at = msk_life_check_last_heard(check);
+
+    /* An engine that has started since then only knows for how long it has heard nothing. */
+    if (at.us == 0 && check->life.silent_since_us != 0) {
+        at = msk_time_add(check->now, check->life.silent_since_us - check->read_at.mono_us);
+    }
+    if (at.us == 0) {
+        return;
+    }
+    at = msk_later_of(msk_later_of(at, record->evidence.alive_at),
+                      msk_later_of(check->contact.seen_at, check->monitor_at));
+    for (unsigned i = 0; i < change->events->len; i++) {
+        msk_event_set_time(g_ptr_array_index(change->events, i), "heard_us",
+                           msk_to_wall(at, record->ahead_us).wall_us);
+    }
+}
+
 static bool
 store_finding(MskRecordChange *change, void *data)
 {
     const Finding *finding = data;
+    bool was_alive = msk_host_is_alive(change->host);
 
     if (!add_finding(change->host, finding, change->now)) {
         return false;
     }
     (void) msk_host_advance(change, finding->check->settings, false); /* the caller goes on */
+    if (was_alive && !msk_host_is_alive(change->host)) {
+        msk_note_last_heard(change, finding->check);
+    }
     return true;
 }
 

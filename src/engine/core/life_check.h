@@ -6,6 +6,7 @@
 #include "engine/core/context.h"
 #include "engine/host/host_table.h"
 #include "engine/host/liveness.h"
+#include "store/records/record_change.h"
 
 /**
  * msk_check_life: Blocks.
@@ -24,3 +25,7 @@ MskStoreResult msk_check_life(const MskRecoveryContext *context, const MskClaimR
  *  Returns: false if the database fails. */
 bool msk_read_monitor_signs(MskStore *store, const MskHostRecord *record, MskLifeCheck *check,
                             GError **error);
+
+/** msk_note_last_heard: the host has gone missing by its silence in @change, whose events get the
+ *  time of its last sign of life as "heard_us". Only reports read that; no decision does. */
+void msk_note_last_heard(MskRecordChange *change, const MskLifeCheck *check);

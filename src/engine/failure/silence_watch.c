@@ -104,6 +104,7 @@ static bool
 store_verdict(MskRecordChange *change, void *data)
 {
     const Verdict *self = data;
+    bool was_alive = msk_host_is_alive(change->host);
 
     if (change->host->evidence.alive_at.us != self->alive_at.us ||
         !msk_liveness_add_silence(change->host, self->grade == MSK_SILENCE_FENCEABLE,
@@ -111,6 +112,9 @@ store_verdict(MskRecordChange *change, void *data)
         return false;
     }
     (void) msk_host_advance(change, self->check->settings, false); /* the engine goes on */
+    if (was_alive) {
+        msk_note_last_heard(change, self->check);
+    }
     return true;
 }
 

@@ -50,6 +50,9 @@ result_of(const MskHistoryEntry *entry)
     if (n[MSK_OUTAGE_IS_UNKNOWN] > 0 || entry->host_state == MSK_ENTRY_HOST_UNKNOWN) {
         return MSK_ENTRY_UNKNOWN;
     }
+    if (entry->host_state == MSK_ENTRY_HOST_BACK) {
+        return MSK_ENTRY_RETURNED;
+    }
     if (n[MSK_OUTAGE_IS_BACK] > 0) {
         return MSK_ENTRY_RECOVERED;
     }

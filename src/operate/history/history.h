@@ -64,6 +64,7 @@ typedef enum {
     MSK_ENTRY_RECOVERED, /* instances were down, and all that should run were seen running */
     MSK_ENTRY_FALSE_ALARM,
     MSK_ENTRY_NO_OUTAGE,
+    MSK_ENTRY_RETURNED,  /* its host, while an observer has only watched */
     MSK_N_ENTRY_RESULTS, /* keep last */
 } MskEntryResult;
 
@@ -73,6 +74,7 @@ typedef enum {
     MSK_ENTRY_HOST_DEGRADED,
     MSK_ENTRY_HOST_ALIVE, /* before anything was done to it */
     MSK_ENTRY_HOST_ENDED, /* it was evacuated, is back, or has its nova-compute again */
+    MSK_ENTRY_HOST_BACK,  /* what an observer sees in place of ALIVE */
     MSK_ENTRY_HOST_UNKNOWN,
 } MskEntryHost;
 

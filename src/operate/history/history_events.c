@@ -8,8 +8,10 @@
 static MskHistoryFailure
 failure_of_event(const MskEvent *event)
 {
+    /* A silent host has failed when it was last heard, and not when the engine has noticed that. */
+    int64_t failed_us = MIN(msk_event_time(event, "failed_us"), msk_event_time(event, "heard_us"));
     MskHistoryFailure found = {MSK_FAILURE_HOST, event->host_uuid, msk_event_get(event, "host"),
-                               MIN(msk_event_time(event, "failed_us"), event->at_us)};
+                               MIN(failed_us, event->at_us)};
 
     for (MskFailure failure = 0; failure < MSK_N_FAILURES; failure++) {
         if (g_strcmp0(msk_event_get(event, "failure"), msk_failure_name(failure)) == 0) {

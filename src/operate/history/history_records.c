@@ -266,7 +266,7 @@ msk_history_note_records(MskHistoryBuilder *self, const MskHistory *history, Msk
 
         /* An observer recovers no host, so one that is back was no false alarm for that. */
         if (self->overview.of_observer && entry->host_state == MSK_ENTRY_HOST_ALIVE) {
-            entry->host_state = MSK_ENTRY_HOST_UNKNOWN;
+            entry->host_state = MSK_ENTRY_HOST_BACK;
         }
         confirm_cancelled(self, entry, history, open);
         close_unconfirmed(entry, open);

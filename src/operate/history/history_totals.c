@@ -118,6 +118,7 @@ msk_entry_result_words(MskEntryResult result)
         [MSK_ENTRY_RECOVERED] = {"recovered", "recovered"},
         [MSK_ENTRY_FALSE_ALARM] = {"false_alarm", "false alarm"},
         [MSK_ENTRY_NO_OUTAGE] = {"nothing_to_recover", "nothing to recover"},
+        [MSK_ENTRY_RETURNED] = {"host_back", "the host is back"},
     };
 
     return &words[result];

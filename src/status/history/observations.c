@@ -17,16 +17,21 @@ add_plan(GString *out, const json_t *plan)
     if (!json_is_array(plan)) {
         return;
     }
-    msk_table_add_row(&table, (const char *[]){"INSTANCE", "WANTED", "OUTCOME", "TARGET", "WHY"});
+    msk_table_add_row(&table,
+                      (const char *[]){"INSTANCE", "WANTED", "WOULD COME BACK", "ON", "WHY"});
     for (size_t i = 0; i < json_array_size(plan); i++) {
         const json_t *one = json_array_get(plan, i);
         const char *name = msk_text_at(one, "name");
+        const char *outcome = msk_text_at(one, "outcome");
+        const char *answer = g_strcmp0(outcome, "recovered") == 0 ? "yes"
+                             : g_strcmp0(outcome, "stays") == 0   ? "no"
+                                                                  : outcome;
         g_autofree char *shown = msk_quoted(name != NULL ? name : msk_text_at(one, "uuid"));
 
         msk_table_add_row(
-            &table, (const char *[]){shown, msk_flag_at(one, "should_run") ? "running" : "stopped",
-                                     msk_text_at(one, "outcome"), msk_text_at(one, "target"),
-                                     msk_text_at(one, "reason")});
+            &table,
+            (const char *[]){shown, msk_flag_at(one, "should_run") ? "running" : "stopped", answer,
+                             msk_text_at(one, "target"), msk_text_at(one, "reason")});
     }
     if (!msk_table_append(&table, MARGIN, out)) {
         msk_append_detail(out, "instances", "none was on it when it went missing");
@@ -36,6 +41,7 @@ add_plan(GString *out, const json_t *plan)
 static void
 add_observation(GString *out, const json_t *row)
 {
+    g_autofree char *heard = msk_moment_at(row, "last_heard_at");
     g_autofree char *noticed = msk_moment_at(row, "noticed_at");
     g_autofree char *decided = msk_moment_at(row, "decided_at");
     g_autofree char *back = msk_moment_at(row, "back_at");
@@ -43,6 +49,7 @@ add_observation(GString *out, const json_t *row)
 
     g_string_append_printf(out, "\n%s  %s\n", decided != NULL ? decided : noticed, text);
     msk_append_detail(out, "why", msk_text_at(row, "reason"));
+    msk_append_detail(out, "last heard", heard);
     msk_append_detail(out, "noticed", noticed);
     msk_append_detail(out, "back", msk_flag_at(row, "missing") ? "not yet" : back);
     add_plan(out, json_object_get(row, "instances"));

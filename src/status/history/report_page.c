@@ -32,7 +32,7 @@ static const char *const result_classes[MSK_N_ENTRY_RESULTS] = {
     [MSK_ENTRY_NEEDS_OPERATOR] = "failed", [MSK_ENTRY_OPEN] = "running",
     [MSK_ENTRY_LEFT_DOWN] = "held",        [MSK_ENTRY_UNKNOWN] = "held",
     [MSK_ENTRY_RECOVERED] = "done",        [MSK_ENTRY_FALSE_ALARM] = "ignored",
-    [MSK_ENTRY_NO_OUTAGE] = "ignored",
+    [MSK_ENTRY_NO_OUTAGE] = "ignored",     [MSK_ENTRY_RETURNED] = "ignored",
 };
 
 static const char style[] =

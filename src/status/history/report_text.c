@@ -92,6 +92,11 @@ add_entry(GString *out, const MskReport *self, const MskHistoryEntry *entry)
     g_string_append_printf(out, "\n%s  %s: %s\n", time, title,
                            msk_entry_result_words(entry->result)->text);
     add_outages(out, self, entry);
+    if (entry->result == MSK_ENTRY_RETURNED) {
+        g_autofree char *back = msk_moment_text(entry->end_us, MSK_SHORT_MOMENT);
+
+        add_detail(out, self, "back", back);
+    }
     add_detail(out, self, "waits for", entry->waits_for);
     add_detail(out, self, "to do", entry->advice != NULL ? advice : NULL);
     if (command != NULL) {

@@ -6,6 +6,7 @@ import select
 import signal
 import socket
 import sqlite3
+from datetime import datetime
 
 import pytest
 
@@ -125,7 +126,10 @@ def test_a_reported_host_would_be_fenced_and_evacuated():
 
         seen = wait_observed(site.services, "fence", host="cmp1", missing=True)
         assert "Its fence device says that it is on" in seen["reason"]
-        assert seen["noticed_at"] <= seen["decided_at"]
+        assert seen["noticed_at"] <= seen["decided_at"] and seen["last_heard_at"] is None
+        shown = " ".join(run_status(site.services, "observations").stdout.split())
+        assert "WOULD COME BACK" in shown and "web running yes cmp2" in shown
+        assert "huge running no" in shown
         assert {one["name"]: (one["outcome"], one["target"]) for one in seen["instances"]} == {
             "web": ("recovered", "cmp2"), "huge": ("stays", None)}
         ops = Ops(site.rest)
@@ -145,6 +149,8 @@ def test_a_reported_host_would_be_fenced_and_evacuated():
         site.post("COMPUTE_HOST", "cmp1", HOST_BACK)
         assert wait_observed(site.services, "fence", missing=False)["back_at"] is not None
         assert len(observations(site.services)) == 1 and site.machine.runs()
+        report = run_status(site.services, "report", "--format", "text").stdout
+        assert "Host cmp1 failed: the host is back\n  back " in report
 
 
 @pytest.mark.full
@@ -159,6 +165,12 @@ def test_dead_hosts_are_found_without_monitors():
         nova.kill_host("cmp1")
         seen = wait_observed(site.services, "evacuate", host="cmp1")
         assert [one["uuid"] for one in seen["instances"]] == [web]
+        heard, noticed = (datetime.fromisoformat(seen[key])
+                          for key in ("last_heard_at", "noticed_at"))
+        assert (noticed - heard).total_seconds() >= 20, "no shorter silence counts"
+        assert "last heard" in run_status(site.services, "observations").stdout
+        failure, = Ops(site.rest).get("outages")["failures"]
+        assert failure["began_at"] == seen["last_heard_at"]
         assert "confirm-off" not in run_status(site.services, "summary").stdout
         nova.kill_host("cmp2")
         assert "no fence device" in wait_observed(site.services, "wait", host="cmp2")["reason"]
@@ -188,7 +200,11 @@ def test_no_command_and_no_check_acts():
         for path in ("hosts/cmp1/drain", "hosts/cmp1/power-on", "recovery/pause"):
             code, _, answer = Ops(site.rest).call("POST", path, {})
             assert code == 409 and "only observes" in str(answer), path
-        done(site.services, "host maintenance cmp2 on")
+        for line in ("segment update rack1 --disable", "segment update rack1 --enable",
+                     "host maintenance cmp2 on", "host maintenance cmp2 off",
+                     "host maintenance cmp2 on"):
+            said = done(site.services, line)
+            assert "only to the observer's own copy" in said and "recovered" not in said, line
         status, lines = doctor(site.services)
         assert status > 0 and not any("a power cut is recovered" in line for line in lines)
         one(lines, "WARNING", "configuration", "so this engine protects nothing")
