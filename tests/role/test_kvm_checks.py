@@ -109,6 +109,14 @@ def test_the_storage_is_tried_and_corosyncs_file_is_read(tmp_path):
             "name": "kvm", "nodes": [{"name": "h1", "id": 7, "address": "h1"}]}
 
 
+def test_only_a_name_that_is_nearly_a_known_one_is_called_misspelt():
+    documented = "masakari_watchdog: false\n# masakari_kvm_storage:\n"
+    names = ["masakari_watchdog", "masakari_kvm_storage", "_masakari_kvm_storage", "bmc",
+             "masakari_my_rack", "Masakari_Watchdog", "masakari_kvm_storge"]
+    assert [said.split()[2] for said in FILTERS["misspellings"](names, documented)] == [
+        "Masakari_Watchdog", "masakari_kvm_storge"]
+
+
 @pytest.mark.parametrize("files, said", [
     (["a_1_all.deb", "b_1_amd64.deb"], None),
     ([], "/debs lacks the packages of masakari-c. Run `make packages`"),
@@ -164,10 +172,10 @@ def test_bmcs_are_queried_and_never_switched(tmp_path):
     ({"kvm": {"hosts": {"h1": {"masakari_fence_device": {"agent": "fence_ipmilan", "ip": "a"}},
                         "h2": {"masakari_fence_device": {"agent": "fence_ipmilan", "ip": "a"}},
                         "h3": {"masakari_fence_device": {"ip": "{{ bmc }}"}}},
-              "vars": {"masakari_kvm_storage": "srv/kvm"}}},
+              "vars": {"masakari_kvm_storage": "srv/kvm", "masakari_history_retension": 30}}},
      ["h1, h2, h3: Ansible cannot connect to it", "h3: masakari_fence_device is missing",
       "h1, h2: they have the same fence device (a)", "has to be an absolute path",
-      "Nothing was changed."]),
+      "Did you mean masakari_history_retention?", "Nothing was changed."]),
     pytest.param({"kvm": {"hosts": {"h1": {}}}}, ["has 1 hosts, and needs 3", "storage is not set"],
                  marks=pytest.mark.full),
     pytest.param({"kwm": {"hosts": {"h1": {}}}}, ["no hosts in the group kvm"],

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Filters of the role masakari_kvm: what is wrong with the inventory and the hosts, and what
 follows from their state. A problem names the object, the cause and the remedy."""
+import difflib
 import itertools
 import os
 import re
@@ -96,6 +97,15 @@ def inventory_problems(results: ByHost, devices: ByHost, storage: str) -> list[s
     return problems
 
 
+def misspellings(names: Iterable[str], documented: str) -> list[str]:
+    """Ansible ignores a variable that nothing uses. `documented`: the text of the defaults."""
+    known = sorted(set(re.findall(r"\bmasakari_\w+", documented)))
+    return [f"The variable {name} has no effect. Did you mean {close[0]}? If it is your own, give"
+            " it a name that differs more."
+            for name in sorted(set(names).difference(known)) if not name.startswith("_")
+            and (close := difflib.get_close_matches(name.lower(), known, 1, 0.9))]
+
+
 def package_problems(directory: str, paths: Iterable[str], wanted: Iterable[str]) -> list[str]:
     """Whether a directory with these files has each wanted package once."""
     names = [os.path.basename(path).partition("_")[0] for path in paths]
@@ -130,7 +140,7 @@ def queries(devices: ByHost, asker: str) -> list[Data]:
 DEVICE_FAULTS = {
     "unreachable": "its BMC does not answer {askers} ({cause}). Correct ip in"
                    " masakari_fence_device, enable the BMC's network access, or give the hosts a"
-                   " route to it.",
+                   " route to it. If it was only busy, run the playbook again.",
     "fails": "{agent} on {askers} cannot read its power status ({cause}). Correct the address,"
              " username and password in masakari_fence_device; most BMCs also need lanplus: true.",
     "off": "its fence device says that the power is off, so it is that of another machine. Correct"
@@ -334,6 +344,6 @@ class FilterModule:
 
     def filters(self) -> dict[str, Callable[..., Any]]:
         """The filters by name."""
-        functions: list[Callable[..., Any]] = [inventory_problems, package_problems, queries,
-                                               device_problems, site, ini, findings]
+        functions: list[Callable[..., Any]] = [inventory_problems, misspellings, package_problems,
+                                               queries, device_problems, site, ini, findings]
         return {f"masakari_kvm_{function.__name__}": function for function in functions}

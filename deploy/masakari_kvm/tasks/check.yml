@@ -17,6 +17,8 @@
       {{
         dict(_masakari_kvm_hosts | zip(_masakari_kvm_hostvars | map(attribute='_masakari_kvm_facts', default={})))
           | masakari_kvm_inventory_problems(_masakari_kvm_devices, _masakari_kvm_storage)
+          + _masakari_kvm_hostvars | map('list') | flatten | masakari_kvm_misspellings(
+              lookup('ansible.builtin.file', role_path ~ '/defaults/main.yml', role_path ~ '/../os_masakari/defaults/main.yml'))
       }}
 
 - name: Read the variables of os_masakari
