@@ -16,6 +16,7 @@ from osc_lib.exceptions import CommandError
 
 from fakes.nova import ModelNova
 from kit.host import ROOT, release_version, wait_until
+from kit.product.observer import make_observer
 from kit.product.plugin import OpenStack
 from kit.product.recovery_site import Site
 
@@ -40,10 +41,12 @@ def fixture_commands(client):
 
 
 @pytest.fixture(name="site")
-def fixture_site(client):
+def fixture_site(client, request):
     """Three hosts, pages of two rows, and a clouds.yaml with the token of the operator olga."""
     with ModelNova() as nova:
         site = Site(nova, auth_strategy="token", osapi_max_limit=2)
+        if getattr(request, "param", None) == "observer":
+            make_observer(site.services)
         with site:
             site.token = site.services.manage("token", "create", "olga", "--role",
                                               "operator").stdout.strip()
@@ -154,7 +157,7 @@ def test_lists_follow_pages_and_have_their_columns(site, ha, commands):
     assert "web [2J" in ha("instance list", table=True)
     assert "rack 1" in ha("summary", table=True)
     for line in ("host list", "segment list", "instance list", "what-if cmp1 cmp2",
-                 "pause list", "event list", "observation list"):
+                 "pause list", "event list"):
         kind, = (one for name, one in commands.items() if line.startswith(name))
         query = "?host=cmp1" if kind.route == "what-if" else ""
         with urllib.request.urlopen(urllib.request.Request(
@@ -165,6 +168,16 @@ def test_lists_follow_pages_and_have_their_columns(site, ha, commands):
     assert ha("what-if --segment 'rack 1'")[0]["outcome"] == "stays"
     with pytest.raises(CommandError, match=r"no such\?.*HTTP 404"):
         ha("host show 'no such?'")
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("site", ["observer"], indirect=True)
+def test_an_observer_lists_what_it_would_have_done(site, ha, commands):
+    site.engine()
+    site.nova.kill_host("cmp1", ago_s=90)
+    seen, = wait_until(lambda: ha("observation list"), 120, "the observation", 0.2)
+    assert (seen["host"], seen["action"]) == ("cmp1", "wait")
+    assert set(seen) >= set(commands["observation list"].columns)
 
 
 def test_a_segment_follows_nova(site, ha):
