@@ -373,6 +373,9 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
     }
     const MskHost *host = ret->host->host;
 
+    /* Only an engine begins an attempt, or stores an intent. */
+    g_assert(ref != NULL ||
+             (payload == NULL && change.move == NULL && change.requested.wish == MSK_WISH_UNKNOWN));
     ret->is_visible = host->on_maintenance != around.host_before->host->on_maintenance ||
                       host->reserved != around.host_before->host->reserved;
     bool done =
