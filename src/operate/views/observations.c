@@ -32,7 +32,10 @@ read_suspicions(MskStore *store, const GPtrArray *rows, GPtrArray **ret, GError 
 static int64_t
 find_last_heard(const MskObservedFailure *one, const GPtrArray *suspicions)
 {
-    for (unsigned i = 0; one->instance_uuid == NULL && i < suspicions->len; i++) {
+    if (one->instance_uuid != NULL || suspicions == NULL) {
+        return 0;
+    }
+    for (unsigned i = 0; i < suspicions->len; i++) {
         const MskEvent *event = g_ptr_array_index(suspicions, i);
 
         if (ABS(event->at_us - one->noticed_at.wall_us) < SAME_MOMENT_US &&
