@@ -20,7 +20,7 @@ def confined(name, site, command):
     unit = (BUILD / "deploy/systemd" / f"{name}.service").read_text()
     sandbox = unit[unit.index("NoNewPrivileges"):unit.index("[Install]")]
     return (f"[Unit]\nDefaultDependencies=no\n[Service]\n{sandbox}ProtectHome=read-only\n"
-            f"BindPaths={site.dir}\nExecStart={command}\n")
+            f"BindPaths={site.dir}\nBindReadOnlyPaths={BUILD}\nExecStart={command}\n")
 
 
 @contextlib.contextmanager

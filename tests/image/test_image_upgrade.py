@@ -5,7 +5,7 @@ import os
 import pytest
 
 from image.deployments import ENDPOINT, Helm, Kolla, start_libvirt
-from kit.host import wait_until, whole_lines
+from kit.host import wait_until
 from kit.kvm import guest
 from kit.services import Services
 from kit.upgrades import released
@@ -21,13 +21,10 @@ def test_each_instance_that_crashes_during_an_upgrade_is_restarted_once(tool, ho
     database = deployment.database / "masakari.sqlite"
     killed = {}
 
-    def monitor_log():
-        return whole_lines(monitor.log) + deployment.log(monitor)
-
-    def crash(name):
+    def crash(name, has_pidfd=True):
         host.start_guest(guest.firmware(name, metadata=guest.ha_metadata(HA_Enabled="True")))
-        wait_until(lambda: f"({name}): watching QEMU" in monitor_log(), 120,
-                   f"the monitor to watch {name}")
+        if has_pidfd:  # a monitor in a container has only libvirt's events
+            monitor.wait_log(f"({name}): watching QEMU")
         killed[name] = host.qemu_pid(name)
         host.kill_guest(name)
 
@@ -61,9 +58,8 @@ def test_each_instance_that_crashes_during_an_upgrade_is_restarted_once(tool, ho
         start("api")
         wait_recovered()
         assert monitor.stop() == 0
-        deployment.overrides["DEFAULT"] = {"debug": "true"}
-        monitor = start("instancemonitor")
-        crash("afterwards")
+        deployment.wait_log(start("instancemonitor"), "connected to libvirt at")
+        crash("afterwards", has_pidfd=False)
         wait_recovered()
 
         def crashes():
