@@ -65,7 +65,7 @@ def check_page(page):
         assert "Host h1 failed" in titles and len([t for t in titles if t.endswith(" failed")]) == 2
         moved = [row for row in browser.run(TEXTS, "tbody th") if row.startswith("web")]
         assert len(moved) == 2 and any("h1 →" in row for row in moved), moved
-        widths = browser.run("return [...document.querySelectorAll('rect.done, rect.held')]"
+        widths = browser.run("return [...document.querySelectorAll('rect.back, rect.held')]"
                              ".map(bar => bar.getBoundingClientRect().width)")
         assert len(widths) == 3 and min(widths) > 2, widths
         assert any("is not known to be off" in why for why in browser.run(TEXTS, "p.why"))
