@@ -290,8 +290,8 @@ def test_an_instance_that_is_not_needed_is_listed_once():
 
 
 def test_a_cancelled_evacuation_shows_at_once_what_stays_down():
-    with ModelNova(evacuation_s=8) as nova, \
-            site_with(nova, host_failure_recovery_threads=1) as site:
+    with ModelNova() as nova, site_with(nova, host_failure_recovery_threads=1) as site:
+        nova.holds_rebuilds = True
         guests = {nova.boot("cmp1", name): name for name in ("a", "b", "c")}
         site.engine()
         site.report()
@@ -302,6 +302,7 @@ def test_a_cancelled_evacuation_shows_at_once_what_stays_down():
         assert text.startswith("3 instances are down now.\n") and "Cancelled with" in text, text
         assert len(re.findall(r"DOWN .* its recovery was cancelled\n", text)) == 2, text
 
+        nova.holds_rebuilds = False
         wait_until(lambda: nova.evacuations(first) == ["done"], 60, "Nova to end that move")
         assert results(failures(site)["host", "cmp1"]) == {
             name: "unknown" if uuid == first else "down" for uuid, name in guests.items()}
