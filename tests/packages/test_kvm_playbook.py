@@ -34,8 +34,11 @@ STORAGE = "/srv/kvm"
 MONITORS_CONF = "/etc/masakarimonitors/masakarimonitors.conf"
 LIMIT_S = 400
 OPERATOR_S = 45  # longer than Galera's own time-outs
-NOT_IN_IMAGE = ["libvirt-daemon-lock", "libvirt-daemon-plugin-lockd", "fence-agents-ipmilan",
-                "ipmitool"]
+NOT_IN_IMAGE = {
+    "trixie": ["libvirt-daemon-lock", "libvirt-daemon-plugin-lockd", "fence-agents-ipmilan",
+               "ipmitool"],
+    "bookworm": ["fence-agents", "ipmitool"],
+}
 DOCTOR = "runuser -u masakari -- masakari-status doctor; masakari-status doctor --only host"
 FILES = "find /etc /var/lib/dpkg/status /var/cache/masakari-c -type f -exec cksum {} + | sort"
 
@@ -203,9 +206,10 @@ class Hosts:
 
 
 @pytest.fixture(name="installed", scope="module")
-def fixture_installed():
-    image, packages, more = Debian().make(), build(), IMAGES / "trixie-kvm-hosts"
-    image.fetch(NOT_IN_IMAGE, more)
+def fixture_installed(request):
+    release = getattr(request, "param", "trixie")
+    image, packages, more = Debian(release).make(), build(release), IMAGES / f"{release}-kvm-hosts"
+    image.fetch(NOT_IN_IMAGE[release], more)
     storage, bmc = short_directory("storage"), short_directory("bmc")
     storage.chmod(0o755)
     with contextlib.ExitStack() as stack:
@@ -408,3 +412,11 @@ def test_a_power_cut_after_which_a_host_stays_dead(hosts):
             name, "mariadb -e \"SHOW STATUS LIKE 'wsrep_local_state_comment'\""), "Galera")
         assert "exception from gcomm" not in hosts.type(name, "journalctl --boot -u mariadb")
     hosts.take_back("h2")
+
+
+@pytest.mark.parametrize("installed", ["bookworm"], indirect=True)
+def test_debian_12(hosts):
+    test_the_first_run_ends_with_doctor_and_shows_no_password(hosts)
+    test_a_second_run_changes_nothing(hosts)
+    test_virtlockd_refuses_a_second_start(hosts)
+    test_a_host_dies_with_its_api_its_engine_and_its_database(hosts)
