@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/host_name.h"
 #include "operate/assess/remote_segments.h"
+#include "store/records/segment_sources.h"
 
 typedef struct {
     MskOperation *op;
@@ -155,14 +156,17 @@ copy_segment(Import *self, const MskSegment *wanted, GError **error)
     return is_done;
 }
 
-/* Removes the hosts that the source has in another segment, or no longer in theirs. */
+/* Removes the hosts that the source has in another segment, or no longer in theirs. A segment that
+ * follows Nova keeps those that the source lacks, because a removed host never joins again. */
 static bool
 remove_strays(Import *self, GError **error)
 {
     g_autoptr(GHashTable) homes = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     g_autoptr(GPtrArray) hosts = NULL;
+    g_autoptr(GPtrArray) followers = NULL;
     bool is_done = msk_store_host_list(self->op->store, &MSK_HOST_FILTER_ANY, NULL, &hosts,
-                                       error) == MSK_STORE_DONE;
+                                       error) == MSK_STORE_DONE &&
+                   msk_store_sources(self->op->store, &followers, error) == MSK_STORE_DONE;
 
     for (unsigned i = 0; i < self->source.hosts->len; i++) {
         const MskHost *one = g_ptr_array_index(self->source.hosts, i);
@@ -175,7 +179,8 @@ remove_strays(Import *self, GError **error)
         const char *home = g_hash_table_lookup(homes, key);
 
         if (home != NULL ? !g_str_equal(home, one->segment->name)
-                         : g_hash_table_contains(self->copies, one->segment->name)) {
+                         : g_hash_table_contains(self->copies, one->segment->name) &&
+                               msk_source_find(followers, one->failover_segment_id) == NULL) {
             is_done =
                 note_change(self,
                             msk_inventory_host_delete(&self->inventory, one->failover_segment_id,

@@ -250,11 +250,27 @@ note_host_event(MskHistoryBuilder *self, const MskEvent *event)
     return entry;
 }
 
+/* An observer recovers no host, so one that is back was no false alarm for that. */
+void
+msk_history_note_only_observed(MskHistoryBuilder *self)
+{
+    for (unsigned i = 0; i < self->entries->len; i++) {
+        MskHistoryEntry *entry = g_ptr_array_index(self->entries, i);
+
+        if (entry->host_state == MSK_ENTRY_HOST_ALIVE) {
+            entry->host_state = MSK_ENTRY_HOST_BACK;
+        }
+    }
+}
+
 void
 msk_history_note_event(MskHistoryBuilder *self, MskEvent *event)
 {
     const char *instance = msk_event_get(event, "instance");
 
+    if (event->kind == MSK_EVENT_PROMOTED) {
+        msk_history_note_only_observed(self);
+    }
     if (event->host_uuid == NULL) {
         return; /* a pause, or a command */
     }

@@ -47,6 +47,8 @@ void msk_history_end_outage(MskOutage *outage, MskOutageState state, int64_t at_
 /* ---- history_events.c ------------------------------------------------------------------------ */
 
 void msk_history_note_event(MskHistoryBuilder *self, MskEvent *event);
+/** msk_history_note_only_observed: the entries so far are those of an observer. */
+void msk_history_note_only_observed(MskHistoryBuilder *self);
 /** msk_history_open_step: Returns: (nullable) */
 MskHistoryStep *msk_history_open_step(const MskHistoryEntry *entry);
 bool msk_history_is_host_open(const MskHistoryEntry *entry);

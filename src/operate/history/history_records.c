@@ -261,13 +261,12 @@ msk_history_note_records(MskHistoryBuilder *self, const MskHistory *history, Msk
     if (!msk_history_note_storage_records(self, store, open, error)) {
         return false;
     }
+    if (self->overview.of_observer) {
+        msk_history_note_only_observed(self);
+    }
     for (unsigned i = 0; i < self->entries->len; i++) {
         MskHistoryEntry *entry = g_ptr_array_index(self->entries, i);
 
-        /* An observer recovers no host, so one that is back was no false alarm for that. */
-        if (self->overview.of_observer && entry->host_state == MSK_ENTRY_HOST_ALIVE) {
-            entry->host_state = MSK_ENTRY_HOST_BACK;
-        }
         confirm_cancelled(self, entry, history, open);
         close_unconfirmed(entry, open);
     }

@@ -51,9 +51,10 @@ msk_db_check_observer_mark(MskDb *db, bool of_observer, GError **error)
         g_set_error(
             error, MSK_ERROR, MSK_ERROR_INVALID,
             "%s, and [DEFAULT] observe_only is set. Give the observer a new, empty database "
-            "in [database] connection, and run 'masakari-manage db sync'",
+            "in [database] connection, and run 'masakari-manage db sync'%s",
             is_marked > 0 ? "an engine of Python Masakari has used it"
-                          : "it belongs to engines that act");
+                          : "it belongs to engines that act",
+            is_marked > 0 ? "" : ". After 'observer promote', remove observe_only instead");
     }
     return is_foreign == 0;
 }

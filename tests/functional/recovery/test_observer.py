@@ -295,24 +295,32 @@ def test_after_a_promotion_engines_act_but_not_on_old_evidence():
         make_observer(services).db_sync()
         api = services.api()
         site.segment_of("auto", "cmp1", "cmp2")
-        web = nova.boot("cmp1", "web")
+        web = nova.boot("cmp2", "web")
         engine = site.engine()
         nova.kill_host("cmp1", ago_s=90)
         site.finish(site.report())
         wait_observed(services, "evacuate")
+        nova.start_host("cmp1")
+        site.post("COMPUTE_HOST", "cmp1", HOST_BACK)
+        wait_observed(services, "evacuate", missing=False)
+        nova.kill_host("cmp2", ago_s=90)
+        site.finish(site.report("cmp2"))
+        wait_observed(services, "evacuate", host="cmp2")
         assert "is running" in manage(services, "observer promote --yes").stderr
         assert engine.stop() == 0 and api.stop() == 0
         assert "will fence and evacuate" in manage(services, "observer promote").stderr
         done(services, "observer promote --yes")
-        assert "it belongs to engines that act" in run_status(services, "hosts").stderr
+        assert "remove observe_only instead" in run_status(services, "hosts").stderr
 
         del services.options["DEFAULT"]["observe_only"]
         services.api()
         site.engine()
         assert [host["state"] for host in json.loads(
             run_status(services, "hosts", "--json").stdout)["hosts"]] == ["in_service"] * 2
-        assert nova.changes == [] and len(observations(services)) == 1
-        site.finish(site.report())
+        assert nova.changes == [] and len(observations(services)) == 2
+        report = run_status(services, "report", "--format", "text").stdout
+        assert "Host cmp1 failed: the host is back" in report, report
+        site.finish(site.report("cmp2"))
         assert nova.evacuations(web) == ["done"]
 
 
@@ -349,6 +357,15 @@ def test_the_segments_and_hosts_of_the_running_masakari_are_imported():
             done(production.services, line)
         done(site.services, "observer import")
         assert described(site.services) == described(production.services) | own
+
+
+def test_an_import_keeps_the_hosts_that_have_joined_from_nova():
+    with trial() as (site, nova), Site(nova) as production:
+        nova.masakari = f"http://127.0.0.1:{production.services.port}/v1"
+        production.segment_of("auto", "cmp1", name="rack1")
+        for line in ("observer import", "segment follow rack1 --all-hosts", "observer import"):
+            done(site.services, line)
+        assert sorted(inventory(site.services)["rack1"]) == ["cmp1", "cmp2", "cmp3"]
 
 
 def test_an_observers_segment_follows_nova():
