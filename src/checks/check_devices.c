@@ -16,8 +16,8 @@
 #define REPAIR                                                                                     \
     "repair the device or correct its options: nothing is moved from a host that cannot be fenced"
 #define REACH                                                                                      \
-    "check that the device runs, and its address, user name and password: nothing is moved from "  \
-    "a host that cannot be fenced"
+    "check that its agent is installed, that the device runs, and its address, user name and "     \
+    "password; nothing is moved from a host that cannot be fenced"
 #define CORRECT_ADDRESS "correct its address, and its plug or systems_uri"
 
 /* ---- doctor's query ---------------------------------------------------------------------- */
@@ -65,8 +65,10 @@ query_devices(void *data, void *check)
                             msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF &&
                             seems_alive(&run->facts, self->host);
 
-        /* The engine's next check finds the same, unless its checks are turned off. */
-        if (should_be_on && result == MSK_FENCE_DONE && run->engine->device_check_us > 0) {
+        /* The engine finds the same within seconds, unless its checks are turned off, or it
+         * pauses after one that has failed. */
+        if (should_be_on && result == MSK_FENCE_DONE && run->engine->device_check_us > 0 &&
+            device->n_failed_checks == 0) {
             device->trust = MSK_DEVICE_VERIFIED;
         } else if (should_be_on && result == MSK_FENCE_IS_OFF) {
             g_autofree char *name = msk_fence_device_name(device);

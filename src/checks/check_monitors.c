@@ -543,7 +543,8 @@ msk_check_watchers(MskCheck *self)
         self->facts.has_unverified_hosts = true;
         msk_found_skipped(self->findings, SUBJECT,
                           "not verified yet: the engine watches %s once their fence devices have "
-                          "said \"on\" while they run",
+                          "said \"on\" to it while they run. After a repair, touch [fencing] "
+                          "devices_file to have them queried now",
                           msk_names_text(&unchecked));
     }
     if (older.n > 0) {

@@ -142,7 +142,8 @@ DEVICE_FAULTS = {
                    " masakari_fence_device, enable the BMC's network access, or give the hosts a"
                    " route to it. If it was only busy, run the playbook again.",
     "fails": "{agent} on {askers} cannot read its power status ({cause}). Correct the address,"
-             " username and password in masakari_fence_device; most BMCs also need lanplus: true.",
+             " username and password in masakari_fence_device; most BMCs also need lanplus: true,"
+             " and some a cipher.",
     "off": "its fence device says that the power is off, so it is that of another machine. Correct"
            " ip or plug in masakari_fence_device.",
     "no_agent": "{askers} has no fence agent {agent}. Correct agent in masakari_fence_device, or"

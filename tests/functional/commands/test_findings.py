@@ -161,6 +161,24 @@ def test_doctor_trusts_its_own_query_and_names_what_stays_down(site):
         one(lines, "OK", "protection", "all 1 instances", "loses its power")
 
 
+def test_a_repaired_device_is_not_verified_before_the_engine_has_queried_it_again(site):
+    with Machine() as first, Machine() as second:
+        agents = Agents(site.services.dir / "agents")
+        path = write_devices(site.services.dir / "fencing.conf",
+                             {"cmp1": agents.device(first), "cmp2": agents.device(second)})
+        site.services.options["fencing"].update(agents_dir=agents.dir, check_interval=1,
+                                                devices_file=path)
+        agents.order("lock-out")
+        engine = site.engine()
+        wait_until(lambda: len(sql(site, "SELECT 1 FROM masakari_c_device_checks"
+                                         " WHERE failure IS NOT NULL")) == 2, 60, "the checks", 0.2)
+        assert engine.stop() == 0
+        agents.order("lock-out", given=False)
+        lines = examine(site)[1]
+        one(lines, "OK", "fencing", "2 of 2 hosts answer")
+        one(lines, "SKIPPED", "monitors", "not verified yet", "touch [fencing] devices_file")
+
+
 def test_protection_is_not_ok_while_an_instance_may_be_down(site):
     watch(site.services, *HOSTS)
     site.engine()
