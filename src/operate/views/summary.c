@@ -148,7 +148,8 @@ judge_protection(const MskHostsView *view, const Cover *cover, GString *text)
     if (!view->basis.are_current || g_hash_table_size(view->protection.of_host) == 0) {
         g_string_append(text,
                         view->basis.are_current
-                            ? "Not known: the engine has no forecast for the hosts in service yet."
+                            ? "Not known: the engine has no forecast for the hosts in service yet. "
+                              "'masakari-status instances' makes one now."
                             : "Not known: no engine runs the checks; see [checks] interval.");
         return "unknown";
     }
@@ -159,8 +160,8 @@ judge_protection(const MskHostsView *view, const Cover *cover, GString *text)
                                sum->n_excluded == 1 ? "is" : "are");
     }
     if (cover->n_unknown > 0) {
-        g_string_append_printf(text, " The instances of %u host%s are not known.", cover->n_unknown,
-                               cover->n_unknown == 1 ? "" : "s");
+        g_string_append_printf(text, " The last forecast lacks the instances of %u host%s.",
+                               cover->n_unknown, cover->n_unknown == 1 ? "" : "s");
     }
     if (cover->n_unverified > 0) {
         g_string_append_printf(text, " %u host%s not verified by a monitor's check-in.",

@@ -19,3 +19,6 @@ char *msk_report_down_now(const MskHistoryTotals *totals);
 const char *msk_report_uncounted(const MskHistoryTotals *totals);
 /** msk_report_unknown_projects: Returns: (nullable) that a report for a project may lack some. */
 char *msk_report_unknown_projects(const MskReport *self);
+
+/** msk_report_late_start: Returns: (static) (nullable) that some outages were longer than shown. */
+const char *msk_report_late_start(const MskReport *self);

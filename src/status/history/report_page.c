@@ -434,6 +434,7 @@ add_figures(GString *html, const MskReport *report, const MskHistoryTotals *tota
     unsigned n_open = totals->n_results[MSK_ENTRY_OPEN];
     g_autofree char *median = n_back > 0 ? msk_duration_text(totals->median_us) : g_strdup("–");
     g_autofree char *longest = n_back > 0 ? msk_duration_text(totals->longest_us) : g_strdup("–");
+    const char *late_start = msk_report_late_start(report);
 
     add(html,
         "<div class=\"figures\"><div class=\"card\"><b>%u</b>failure%s<br><small>%u of them false "
@@ -453,6 +454,9 @@ add_figures(GString *html, const MskReport *report, const MskHistoryTotals *tota
         "<div class=\"card\"><b class=\"tone %s\">%u</b>need%s you<br><small>%u more not recovered "
         "yet</small></div></div>",
         n_urgent > 0 ? "failed" : "ignored", n_urgent, n_urgent == 1 ? "s" : "", n_open);
+    if (late_start != NULL) {
+        add(html, "<p class=\"soft\">%s</p>", late_start);
+    }
 }
 
 static void

@@ -47,6 +47,28 @@ msk_report_unknown_projects(const MskReport *self)
                      self->n_without_project, self->n_without_project == 1 ? " is" : "s are");
 }
 
+static gboolean
+has_field(const void *event, const void *name)
+{
+    return msk_event_get(event, name) != NULL;
+}
+
+const char *
+msk_report_late_start(const MskReport *self)
+{
+    for (unsigned i = 0; i < self->history->entries->len; i++) {
+        const MskHistoryEntry *entry = g_ptr_array_index(self->history->entries, i);
+
+        /* Only a silent host has the time at which it was last heard. */
+        if (entry->failure == MSK_FAILURE_HOST && entry->n_outages[MSK_OUTAGE_IS_BACK] > 0 &&
+            !g_ptr_array_find_with_equal_func(entry->events, "heard_us", has_field, NULL)) {
+            return "A host's outage counts from its notification. Add the time that the cluster "
+                   "took to notice the failure and to fence the host.";
+        }
+    }
+    return NULL;
+}
+
 /* ---- text -------------------------------------------------------------------------------- */
 
 /* @text: (nullable) */
@@ -111,6 +133,7 @@ add_totals(GString *out, const MskReport *self, const MskHistoryTotals *totals)
     unsigned n_urgent = totals->n_results[MSK_ENTRY_NEEDS_OPERATOR];
     g_autofree char *median = msk_duration_text(totals->median_us);
     g_autofree char *longest = msk_duration_text(totals->longest_us);
+    const char *late_start = msk_report_late_start(self);
 
     g_string_append_printf(out, "%u failure%s, %u need%s you. %u of %u instance%s back", n,
                            n == 1 ? "" : "s", n_urgent, n_urgent == 1 ? "s" : "",
@@ -121,6 +144,9 @@ add_totals(GString *out, const MskReport *self, const MskHistoryTotals *totals)
         g_string_append_printf(out, "; their median outage %s, longest %s", median, longest);
     }
     g_string_append(out, ".\n");
+    if (late_start != NULL) {
+        msk_append_wrapped(out, "", WIDTH, late_start);
+    }
 }
 
 char *

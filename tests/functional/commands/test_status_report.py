@@ -123,6 +123,7 @@ def test_a_page_tells_what_happened(browser, tmp_path):
             "Instance db crashed on host cmp2": "recovered"}
         assert browser.run(TEXTS, ".now") == ["1 instance is down now."]
         assert browser.run(TEXTS, ".figures b")[1::2] == ["3 of 4", "2"]
+        assert "counts from its notification" in browser.run(TEXTS, ".figures + p")[0]
         assert browser.run(TEXTS, ".command") == ["masakari-manage host confirm-off cmp3"]
         rows = browser.run(TEXTS, "tbody tr")
         assert any(row.startswith("webcmp1 → cmp") for row in rows), rows
@@ -293,7 +294,7 @@ def test_a_cancelled_evacuation_shows_at_once_what_stays_down():
     with ModelNova() as nova, site_with(nova, host_failure_recovery_threads=1) as site:
         nova.holds_rebuilds = True
         guests = {nova.boot("cmp1", name): name for name in ("a", "b", "c")}
-        site.engine()
+        engine = site.engine()
         site.report()
         wait_for_result(site, "host", "cmp1", "open")
         first, = wait_until(lambda: [one for one in guests if nova.evacuations(one)], 60, "a move")
@@ -302,6 +303,7 @@ def test_a_cancelled_evacuation_shows_at_once_what_stays_down():
         assert text.startswith("3 instances are down now.\n") and "Cancelled with" in text, text
         assert len(re.findall(r"DOWN .* its recovery was cancelled\n", text)) == 2, text
 
+        engine.wait_log("cancelled", "or has expired")  # it no longer follows that move
         nova.holds_rebuilds = False
         wait_until(lambda: nova.evacuations(first) == ["done"], 60, "Nova to end that move")
         assert results(failures(site)["host", "cmp1"]) == {
