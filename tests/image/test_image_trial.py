@@ -36,6 +36,7 @@ def test_the_assessment_reads_a_private_openrc_file(cloud, host, store):
     openrc.chmod(0o600)
     page = (ROOT / "docs/install/containers.md").read_text(encoding="utf-8")
     options, command = re.search(r"podman run --rm -it (.*) masakari-c:\S+ (.*)", page).groups()
+    options = options.replace("--network=host", "")  # which Podman gives to every container
     said = Podman(host, store).run(containers.image(), command.split(),
                                    *options.replace("./", f"{host.dir}/").split())
     assert "1 of 1 instance" in said, said
