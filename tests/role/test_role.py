@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from kit.host import wait_until
+from kit.host import ROOT, wait_until
 from kit.machines import packages
 from role.osa_cloud import CASE_LIMIT
 
@@ -35,8 +35,9 @@ def account(host):
 
 
 def secrets_of_control_hosts(host):
-    """The files of a host that have one."""
-    return host.run(["grep", "-rlsI", "5ec4e7-", "/etc", "/root", "/var/lib/masakarimonitors"],
+    """The files of a host that have one. It sees this source tree, which may be below /root."""
+    return host.run(["find", "/etc", "/root", "/var/lib/masakarimonitors", "-path", ROOT, "-prune",
+                     "-o", "-type", "f", "-exec", "grep", "-lsI", "5ec4e7-", "{}", "+"],
                     check=False).stdout.split()
 
 
