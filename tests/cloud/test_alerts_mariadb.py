@@ -16,14 +16,15 @@ def test_recoveries_are_told_once_and_in_order():
             pager = Pager(site)
             pager.count = lambda table: int(
                 server.sql(f"SELECT COUNT(*) FROM masakari_c_{table}", "masakari")[0][0])
-            pager.mode("fail")
+            site.services.options["alerts"]["timeout"] = 600
+            pager.mode("wait")
             pager.engines(2)
             evacuated = nova.boot("cmp1", "веб 🙂")
             restarted = pager.restart("база 🙂")
             nova.kill_host("cmp1", ago_s=90)
             site.finish(site.report("cmp1"))
-            pager.wait(1, "tried")
-            pager.mode("accept")
+            pager.mode("fail-once")
             messages = pager.all()
+            assert pager.read("tried") == [messages[0], *messages]
     assert running(messages) == [restarted, evacuated]
     assert [message["running"][0]["name"] for message in messages] == ["база 🙂", "веб 🙂"]

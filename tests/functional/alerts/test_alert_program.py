@@ -16,15 +16,17 @@ from kit.host import ROOT, wait_until, whole_lines
 from kit.product.recovery_site import OVER, Site
 from kit.services import program
 
-# It notes its input, and then does what the file "mode" says.
+# It notes its input, and then does what the file "mode" says. It never fails for as long as a
+# recovery takes, because later messages may go ahead of one that has failed four times.
 PROGRAM = """#!/bin/sh
 cd "$(dirname "$0")"
 input=$(cat)
 mode=$(cat mode)
 printf '%s\\n' "$input" >>tried
 echo $$ >pid
+while [ "$mode" = wait ]; do sleep 0.1; mode=$(cat mode); done
 case $mode in
-fail) echo "first line"; echo "no route to the pager" >&2; exit 3 ;;
+fail-once) echo accept >mode; echo "first line"; echo "no route to the pager" >&2; exit 3 ;;
 hang) exec sleep 1000 ;;
 esac
 printf '%s\\n' "$input" >>accepted
@@ -156,14 +158,15 @@ def test_what_is_not_recovered_is_told_too(pager):
 
 
 def test_a_failure_is_logged_and_repeated_in_order(pager):
-    pager.mode("fail")
+    pager.site.services.options["alerts"]["timeout"] = 600
+    pager.mode("wait")
     engine, = pager.engines()
     guests = [pager.restart("first"), pager.restart("second")]
+    pager.mode("fail-once")
     engine.wait_log("will be repeated: exit status 3: no route to the pager")
-    pager.mode("accept")
     accepted = pager.all()
     assert running(accepted) == guests
-    assert pager.read("tried")[0] == accepted[0]
+    assert pager.read("tried") == [accepted[0], *accepted]
 
 
 @pytest.mark.threads
