@@ -112,10 +112,17 @@ msk_read_monitor_signs(MskStore *store, const MskHostRecord *record, MskLifeChec
     MskLife *life = &check->life;
     MskRecordTime heard_at = {0};
 
-    if (msk_store_host_contact(store, record->host->uuid, &check->contact, error) !=
-            MSK_STORE_DONE ||
-        (!msk_life_check_has_sign(check) &&
-         !read_last_contact(store, record, check, &heard_at, error))) {
+    if (check->contact_read_at.mono_us == 0) {
+        MskMonoTime began = {msk_now_us()};
+
+        if (msk_store_host_contact(store, record->host->uuid, &check->contact, error) !=
+            MSK_STORE_DONE) {
+            return false;
+        }
+        check->contact_read_at = began;
+    }
+    if (!msk_life_check_has_sign(check) &&
+        !read_last_contact(store, record, check, &heard_at, error)) {
         return false;
     }
     if (heard_at.us == 0) {
@@ -142,7 +149,7 @@ msk_read_monitor_signs(MskStore *store, const MskHostRecord *record, MskLifeChec
 MskStoreResult
 msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref, const MskHost *host,
                const MskHostSettings *settings, int64_t max_age_us, MskHostView *view,
-               MskLifeCheck *ret, GError **error)
+               MskLifeCheck *check, GError **error)
 {
     const MskHostBackend *backend = context->host_backend;
     const MskRecordScope scope = {.host_uuid = host->uuid};
@@ -157,19 +164,26 @@ msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref, const 
         msk_host_table_view(context->hosts, host, settings, view, error) != MSK_STORE_DONE) {
         return MSK_STORE_FAILED;
     }
-    *ret = (MskLifeCheck){.life = life,
-                          .has_heartbeats = backend->heartbeat_us > 0,
-                          .settings = settings,
-                          .watched_since = view->watched_since,
-                          .read_at = view->read_at,
-                          .now = view->now};
+    const MskLifeCheck last = *check;
+
+    *check = (MskLifeCheck){.life = life,
+                            .has_heartbeats = backend->heartbeat_us > 0,
+                            .settings = settings,
+                            .watched_since = view->watched_since,
+                            .read_at = view->read_at,
+                            .now = view->now};
+    /* The check-ins take nine statements, and in a storm each held host comes here every second. */
+    if (msk_now_us() - last.contact_read_at.mono_us < max_age_us) {
+        check->contact = last.contact;
+        check->contact_read_at = last.contact_read_at;
+    }
     if (view->status == NULL) {
         return MSK_STORE_DONE;
     }
-    if (!msk_read_monitor_signs(context->store, view->status, ret, error)) {
+    if (!msk_read_monitor_signs(context->store, view->status, check, error)) {
         return MSK_STORE_FAILED;
     }
-    Finding finding = {ret, msk_liveness_loss(view->status), context, view->is_in_storm};
+    Finding finding = {check, msk_liveness_loss(view->status), context, view->is_in_storm};
 
     /* Mostly nothing is new, and the view's copy of the record shows that without a transaction. */
     if (!add_finding(view->status, &finding, view->now)) {

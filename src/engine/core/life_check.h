@@ -10,19 +10,19 @@
 
 /**
  * msk_check_life: Blocks.
- * @max_age_us: an earlier answer of the backend will do.
+ * @max_age_us: an earlier answer of the backend will do, and so will the check-ins in @check.
  * @view: (inout) the host afterwards, as of msk_host_table_view().
- * @ret: (out) what the backend has seen.
+ * @check: (inout) what was seen; before the call it is zeroed, or the last check of this host.
  *
  * Returns: DONE, FAILED, LOST.
  */
 MskStoreResult msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref,
                               const MskHost *host, const MskHostSettings *settings,
-                              int64_t max_age_us, MskHostView *view, MskLifeCheck *ret,
+                              int64_t max_age_us, MskHostView *view, MskLifeCheck *check,
                               GError **error);
 
 /** msk_read_monitor_signs: adds what the host's monitors show to a check that has the rest.
- *  Returns: false if the database fails. */
+ *  Check-ins that it already has are not read again. Returns: false if the database fails. */
 bool msk_read_monitor_signs(MskStore *store, const MskHostRecord *record, MskLifeCheck *check,
                             GError **error);
 

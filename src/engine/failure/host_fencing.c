@@ -138,7 +138,7 @@ static void
 check_life_when_due(Fencing *self)
 {
     MskRecovery *recovery = self->evacuation->recovery;
-    MskLifeCheck unused;
+    MskLifeCheck unused = {0};
 
     if (msk_now_us() - self->checked_at.mono_us >= MSK_FENCE_AGAIN_US &&
         self->view.status != NULL &&

@@ -531,7 +531,7 @@ pass_gates(MskEvacuation *self, Start start, const MskRecordChanged *begun)
 {
     MskRecovery *recovery = self->recovery;
     g_auto(MskHostView) view = {0};
-    MskLifeCheck first; /* to compare later ones with */
+    MskLifeCheck first = {0}; /* to compare later ones with */
 
     if (start != START_OFF) {
         return start == START_ALIVE ? MSK_HOST_ALIVE : msk_wait_at_gates(self);

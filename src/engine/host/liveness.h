@@ -88,7 +88,8 @@ typedef struct {
     MskMonoTime read_at;       /* one moment, on both clocks */
     MskRecordTime now;
     MskHostContact contact;
-    MskRecordTime monitor_at; /* a monitor of it has lived then, by a fresh check-in or report */
+    MskMonoTime contact_read_at; /* 0: it has yet to be read */
+    MskRecordTime monitor_at;    /* a monitor of it has lived then, by a fresh check-in or report */
 } MskLifeCheck;
 
 /** msk_life_check_has_sign: whether the host has certainly lived since its loss, and still may. */

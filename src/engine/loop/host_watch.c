@@ -391,7 +391,7 @@ weigh_power_of_silent(const MskJob *job, MskFencePower power, const char *said, 
     const MskHostRecord *record = job->data;
     MskHostSettings settings = msk_records_settings(job->context, record);
     g_auto(MskHostView) view = {0};
-    MskLifeCheck check;
+    MskLifeCheck check = {0};
     MskStoreResult result = msk_check_life(job->context, &job->lease, record->host, &settings,
                                            MSK_SILENCE_POLL_US, &view, &check, error);
 
@@ -507,7 +507,7 @@ check_host(const MskJob *job)
         context->settings, subject->host->failover_segment_id, g_get_real_time());
     g_auto(MskHostView) view = {0};
     g_autoptr(GError) error = NULL;
-    MskLifeCheck check;
+    MskLifeCheck check = {0};
     MskStoreResult result = msk_check_life(context, &job->lease, subject->host, &settings,
                                            subject->interval_us / 2, &view, &check, &error);
 

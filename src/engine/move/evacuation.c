@@ -222,7 +222,7 @@ check(MskEvacuation *self)
 {
     MskRecovery *recovery = self->recovery;
     g_auto(MskHostView) view = {0};
-    MskLifeCheck seen;
+    MskLifeCheck seen = {0};
     bool is_turned_off =
         recovery->context->host_backend->heartbeat_us > 0 && self->settings.heartbeat_age_us == 0;
 

@@ -39,7 +39,7 @@ may_have_booted(MskRecovery *recovery, const MskHostRecord *status)
     MskHostSettings settings = msk_records_settings(recovery->context, status);
     g_auto(MskHostView) view = {0};
     g_autoptr(GError) error = NULL;
-    MskLifeCheck check;
+    MskLifeCheck check = {0};
 
     if (msk_check_life(recovery->context, NULL, status->host, &settings, MSK_GATE_POLL_US, &view,
                        &check, &error) == MSK_STORE_FAILED) {

@@ -7,6 +7,7 @@ import contextlib
 import json
 import subprocess
 import threading
+import time
 
 import pytest
 
@@ -129,6 +130,24 @@ def test_a_host_that_has_lived_through_its_evacuation_is_critical():
         finding = wait_finding(site, "may_run_twice", "cmp1")
         assert finding["level"] == "critical"
         assert nova.guest in finding["text"] or "guest" in finding["text"]
+
+
+@pytest.mark.full
+def test_a_check_in_just_before_the_end_of_a_hold_prevents_the_fencing():
+    """The check-ins of a held host are read only now and then, but always before it is fenced."""
+    with living_host() as (site, nova):
+        site.devices(cmp1=site.agents.device(nova.machine))
+        site.segment_of("auto", "cmp1", "cmp2")
+        assert run(site, "masakari-manage", "recovery", "pause").returncode == 0
+        nova.kill_host("cmp1", ago_s=90)  # only its nova-compute
+        engine = site.engine()
+        report = site.report()
+        engine.wait_log("is held: gate 'paused'")
+        time.sleep(36)  # a check-in counts from 30 s after the report, and is dated back by 3 s
+        with checking_in(site, "cmp1"):
+            assert run(site, "masakari-manage", "recovery", "resume").returncode == 0
+            site.end(report)
+        check_untouched(nova)
 
 
 def test_a_host_that_checks_in_cannot_be_confirmed_off():
