@@ -269,8 +269,10 @@ def test_room_is_not_known_without_the_hypervisors():
     with ModelNova() as nova, site_of(nova, "cmp1", "cmp2") as site:
         nova.boot("cmp1")
         for kind, status in ("status", 403), ("status", 500), ("page", 200):
-            nova.fault("hypervisors", kind, status=status)
+            # The check of the permissions asks for them too, and may come first.
+            nova.fault("hypervisors", kind, times=99, status=status)
             one(doctor(site.services)[1], "WARNING", "room", "not known: ", "hypervisors")
+            nova.heal()
 
 
 def test_a_broker_and_a_keystone_that_take_nobody():
