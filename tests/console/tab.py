@@ -7,8 +7,38 @@ from kit.host import KitError, wait_until
 
 PATIENCE = 120
 TEXTS = "return [...document.querySelectorAll(arguments[0])].map(each => each.innerText)"
-FIND = """return [...document.querySelectorAll(arguments[0])]
-    .find(each => each.innerText.startsWith(arguments[1]) && !each.disabled) ?? null"""
+# The page redraws itself at any time, so an element is used by the same script that has found it.
+FIND = """
+const found = [...document.querySelectorAll(arguments[0])]
+    .find(each => each.innerText.startsWith(arguments[1]) && !each.disabled);
+if (found === undefined) {
+    return null;
+}"""
+# The address changes at once, but the old page stays until the event "hashchange".
+WATCH_ADDRESS = """
+const before = location.hash;
+const changed = new Promise(resolve => addEventListener("hashchange", () => resolve()));
+const pageShown = async () => location.hash === before || changed;"""
+# A redraw can move the element before the mouse gets there. Such a click must have no effect.
+AIM = FIND + WATCH_ADDRESS + """
+let hasHit = false;
+const guard = (event) => {
+    hasHit ||= event.detail === 1 && found.contains(event.target);
+    if (!hasHit) {
+        event.preventDefault();
+        event.stopPropagation();
+    }
+};
+addEventListener("click", guard, true);
+window.finishClick = async () => {
+    removeEventListener("click", guard, true);
+    await pageShown();
+    await new Promise(requestAnimationFrame); // a dialog sends its event "close" with a frame
+    return hasHit;
+};
+found.scrollIntoView({block: "center"});
+const box = found.getBoundingClientRect();
+return [box.x + box.width / 2, box.y + box.height / 2]"""
 # Whatever the class, a colour counts as green if that is its strongest part.
 GREEN = """
 const isGreen = (colour) => {
@@ -20,8 +50,11 @@ return [...document.querySelectorAll("body *")].filter(each => [null, "::before"
     return [style.color, style.backgroundColor, style.borderTopColor, style.borderLeftColor]
         .some(isGreen);
 })).map(each => each.className)"""
-CALLS = """return performance.getEntriesByType("resource").map(each => each.name)
-    .filter(url => url.includes("/ops/v1/")).map(url => url.split("/ops/v1/")[1].split("?")[0])"""
+CALLS = """
+const urls = performance.getEntriesByType("resource").map(each => each.name);
+performance.clearResourceTimings();
+return urls.filter(url => url.includes("/ops/v1/"))
+    .map(url => url.split("/ops/v1/")[1].split("?")[0])"""
 
 
 class Tab:
@@ -43,7 +76,8 @@ class Tab:
     def show(self, page, **query):
         """Goes to a page of the console."""
         text = urllib.parse.urlencode(query, quote_via=urllib.parse.quote)
-        self.browser.run("location.hash = arguments[0]", f"#/{page}{'?' if text else ''}{text}")
+        self.browser.run(f"{WATCH_ADDRESS} location.hash = arguments[0]; return pageShown()",
+                         f"#/{page}{'?' if text else ''}{text}")
 
     def texts(self, selector):
         """The visible text of each element."""
@@ -65,18 +99,33 @@ class Tab:
 
     def find(self, selector, label=""):
         """Waits for an enabled element whose text begins so."""
-        return self.wait(lambda: self.browser.run(FIND, selector, label), f"{selector} '{label}'")
+        self.wait(lambda: self.browser.run(f"{FIND} return true", selector, label),
+                  f"{selector} '{label}'")
+
+    def click(self, selector, label="", times=1):
+        """Waits as find() does, and clicks on the element."""
+        def has_hit():
+            point = self.browser.run(AIM, selector, label)
+            if point is None:
+                return False
+            self.browser.click(*point, times)
+            return self.browser.run("return finishClick()")
+
+        self.wait(has_hit, f"a click on {selector} '{label}'")
 
     def press(self, label, within="body", times=1):
         """Clicks on a button or a link."""
-        self.browser.click(self.find(f"{within} :is(button, a)", label), times)
+        self.click(f"{within} :is(button, a)", label, times)
 
     def fill(self, within="body", **values):
         """Types into inputs, in place of what they have."""
         for key, text in values.items():
-            field = self.find(f"{within} [data-field={key}]")
-            self.browser.run("arguments[0].focus(); arguments[0].select?.()", field)
+            self._focus(f"{within} [data-field={key}]")
             self.browser.type(text or self.browser.BACKSPACE)
+
+    def _focus(self, selector):
+        self.wait(lambda: self.browser.run(f"{FIND} found.focus(); found.select?.(); return true",
+                                           selector, ""), selector)
 
     def wait_dialog(self, phase):
         """Waits until the dialog is in that phase, and returns its text."""
@@ -96,9 +145,7 @@ class Tab:
 
     def calls(self):
         """The routes that the page has called since the last time."""
-        found = self.browser.run(CALLS)
-        self.browser.run("performance.clearResourceTimings()")
-        return found
+        return self.browser.run(CALLS)
 
     def faults(self):
         """Exceptions and violations of the content security policy, since the last call."""

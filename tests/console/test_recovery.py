@@ -111,7 +111,7 @@ def test_a_drain_shows_its_plan_and_then_its_progress(tab, cloud):
     tab.press("Drain")
     tab.wait_text("dialog[data-phase=refused]", "huge")
     cloud.nova.delete(stuck)
-    tab.browser.click(tab.find("dialog [data-field=move_stopped]"))
+    tab.click("dialog [data-field=move_stopped]")
     tab.wait_text("dialog[data-phase=asking]", "web", "db", "drain cmp1 --move-stopped")
     tab.fill(target="cmp3")
     tab.wait_text("dialog[data-phase=asking]", "web: will be migrated to cmp3")

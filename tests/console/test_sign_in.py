@@ -71,7 +71,7 @@ def test_tokens_of_masakari_manage(tab):
         tab.press("Sign in")
         tab.wait_text("header", "alice")
 
-        tab.browser.run("location.reload()")
+        tab.browser.reload()
         tab.wait_text(".banner", "No masakari-engine is running")
         assert tab.green() == []
         assert tab.browser.run("return document.cookie + localStorage.length") == "0"

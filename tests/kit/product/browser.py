@@ -16,6 +16,7 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
+import urllib.error
 import urllib.request
 
 from kit.host import KitError, wait_until
@@ -72,13 +73,17 @@ class Browser:
             f"http://127.0.0.1:{self.port}{path}", method=method,
             data=None if body is None else json.dumps(body).encode())
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(request, timeout=120) as answer:
-            return json.load(answer)["value"]
+        try:
+            with opener.open(request, timeout=120) as answer:
+                return json.load(answer)["value"]
+        except urllib.error.HTTPError as error:
+            raise KitError(f"ChromeDriver has refused {path}: "
+                           f"{json.load(error)['value']['message']}") from None
 
     def _is_ready(self):
         try:
             return self._call("GET", "/status")["ready"]
-        except OSError:
+        except (OSError, KitError):
             return False
 
     def _do(self, command, **values):
@@ -92,11 +97,12 @@ class Browser:
         """Loads a page."""
         self._do("url", url=url)
 
-    def click(self, element, times=1):
-        """Clicks with the mouse on an element that run() has returned; twice is a double click."""
-        self.run("arguments[0].scrollIntoView({block: 'center'})", element)
-        x, y = self.run("const box = arguments[0].getBoundingClientRect();"
-                        " return [box.x + box.width / 2, box.y + box.height / 2]", element)
+    def reload(self):
+        """Loads the page again."""
+        self._do("refresh")
+
+    def click(self, x, y, times=1):
+        """Clicks with the mouse on a point of the window; twice is a double click."""
         for count in range(1, times + 1):
             for kind in ("mousePressed", "mouseReleased"):
                 self._do("goog/cdp/execute", cmd="Input.dispatchMouseEvent", params={
