@@ -141,6 +141,7 @@ def test_the_api_answers_as_it_must(deployed):
 
 def test_compute_hosts_have_only_an_account_that_reports(deployed):
     """What the API allows it is among the answers above."""
+    assert "/etc/masakari/masakari.conf" in secrets_of_control_hosts(deployed.control)
     for host in (deployed.site[name] for name in deployed.compute):
         assert account(host)[:2] == ["masakari-monitors"] * 2
         assert secrets_of_control_hosts(host) == []
