@@ -8,6 +8,7 @@
 """
 import dataclasses
 import re
+import signal
 import time
 
 import guest_image
@@ -52,13 +53,14 @@ class Stage:
         self.host = host
         self.services = services
         self.serial = host.dir / "serial.log"
+        self.libvirtd = None
         self.engine = None
 
     def set_up(self, kernel, initramfs, accel):
         """Starts libvirtd, our services and the guest, and makes segment and host by REST."""
         screen, services = self.screen, self.services
         with screen.step("a temporary host (namespaces) with its own libvirtd"):
-            self.host.libvirtd()
+            self.libvirtd = self.host.libvirtd()
             self.host.spawn(["virsh", "event", "--event", "lifecycle", "--loop", "--timestamp"],
                             name="virsh-event")
         with screen.step("database, masakari-api, masakari-engine, masakari-instancemonitor"):
@@ -141,11 +143,18 @@ def plain_act(stage, name):
 
 def engine_act(stage, name):
     """Kills the guest, and the engine as soon as it has claimed the notification."""
+    # A recovery can be over in milliseconds. To kill the engine in the middle of one, the demo lets
+    # it begin only while libvirtd is stopped.
+    stage.services.hang_between_writes(stage.engine)
     act = stage.kill()
     with stage.screen.step("waiting for the guest to come back"):
+        wait_until(lambda: act.logs.first(ACCEPTED), LIMIT_S, "the notification", 0.001)
+        stage.libvirtd.hang()
+        stage.engine.signal(signal.SIGCONT)
         wait_until(lambda: act.logs.first(CLAIMED), LIMIT_S, "the engine's claim", 0.001)
         engine_killed = time.time()
         stage.engine.kill()
+        stage.libvirtd.signal(signal.SIGCONT)
         in_the_middle = stage.new(act) == ["running"]
         time.sleep(0.5)
         restarted = time.time()

@@ -13,6 +13,7 @@ configuration files, {group: {name: value}}; change them before starting a progr
 program from another build directory, such as that of kit.upgrades.released. A program counts as
 started when it has told its service manager READY=1.
 """
+import contextlib
 import ctypes
 import http.client
 import json
@@ -20,7 +21,9 @@ import os
 import pathlib
 import random
 import shutil
+import signal
 import socket
+import sqlite3
 import threading
 import time
 
@@ -303,6 +306,21 @@ class Services:
     def monitor(self, **kwargs):
         """Starts masakari-instancemonitor."""
         return self.start("masakari-instancemonitor", monitor=True, **kwargs)
+
+    def hang_between_writes(self, process):
+        """SIGSTOP. A process that is stopped within a write would keep SQLite locked for all."""
+        def hung():
+            process.hang()
+            with contextlib.closing(sqlite3.connect(self.dir / "masakari.sqlite", timeout=0,
+                                                    isolation_level=None)) as database:
+                try:
+                    database.execute("BEGIN EXCLUSIVE")
+                    return True
+                except sqlite3.OperationalError:
+                    process.signal(signal.SIGCONT)
+                    return False
+
+        kit_host.wait_until(hung, 60, f"{process.name} to hang between two writes")
 
     def start(self, name, monitor=False, ready=True, log_name=None, args=(), env=None,
               timeout=120, build=BUILD):
