@@ -65,8 +65,9 @@ def kill_connections(server):
 
 def test_nothing_accepted_is_lost_or_doubled(server, nova, services):
     services.api()
-    engine = services.engine()
+    # Before the engine starts, as a write may wait only one second for the engine's.
     services.rest.segment_with_host("h1")
+    engine = services.engine()
     with Load([services.rest], nova) as load:
         for fault in (hang_for_a_while, restart, crash, kill_connections):
             load.wait_for(10)
@@ -202,6 +203,7 @@ def undo_before(data):
 @pytest.mark.parametrize("undo", [undo_behind, undo_before])
 def test_a_cluster_undoes_a_transaction_between_two_statements(server, nova, services, undo):
     """Nothing of it may be left: the token of a transaction that is gone told that it was done."""
+    services.options["database"]["sqlite_busy_timeout"] = 60
     guest = nova.boot("h1", crashed=True)
     with Relay(server.port) as api_way, Relay(server.port) as engine_way:
         def configure(way):

@@ -113,7 +113,7 @@ class Listener:
     error = info
 
     def __enter__(self):
-        self.server.start()
+        self.server.start(override_pool_size=1)  # several threads could change the order
         return self
 
     def __exit__(self, *_):

@@ -38,7 +38,10 @@ def test_with_pacemakers_defaults_a_slow_reboot_happens_once(release):
         it.start_monitors()
         it.cluster.power.delay_s = 5
         it.cluster.power.stays_on = True
+        it.cluster.power.order = "hang"
         it.cluster.cut("h3")
+        it.wait_reports("h3 STOPPED UNKNOWN")
+        it.cluster.power.order = "obey"
         it.wait_reports("h3 STOPPED UNKNOWN", FENCED)
         stays(it, "h3 STOPPED UNKNOWN", FENCED)
         assert it.proofs() == ["rebooted"]

@@ -245,7 +245,7 @@ def test_a_dead_host_that_nothing_recovers_and_a_dead_api(site):
 
     assert services.started[0].stop() == 0
     wait_findings(services, "monitor_dead@cmp2", "no_api")
-    engine.signal(signal.SIGSTOP)  # the views do not wait for its next check
+    services.hang_between_writes(engine)  # the views do not wait for its next check
     try:
         services.api()
         wait_until(lambda: "no_api" not in findings(services), 60, "no_api to go", 0.2)

@@ -176,6 +176,7 @@ def test_options_for_host_failures_take_effect_on_reload():
         site.services.config_file()
         engine.signal(signal.SIGHUP)
         engine.wait_log("dry_run")
+        engine.wait_log("configuration reloaded")
         site.finish(site.report())
         assert nova.evacuations(guest) == [] and host_of(site, "cmp1")["state"] == "in_service"
 

@@ -355,6 +355,7 @@ def test_libvirtd_hangs_for_a_while(site):
     site.kill_and_settle("fw")
     site.libvirtd.hang()
     number = site.report(uuid)
+    engine.wait_log(f"Processing notification {number}")
     engine.wait_log("did not answer within")
     time.sleep(2)
     assert site.notification(number)["status"] == "running"
@@ -517,21 +518,6 @@ def test_the_other_engine_takes_over_from_a_dead_one(site):
     assert site.n_starts("fw") == 2
 
 
-def hang_between_writes(engine, path):
-    """SIGSTOP. A process that sleeps within a write keeps SQLite locked for all."""
-    def hung():
-        engine.hang()
-        with contextlib.closing(sqlite3.connect(path, timeout=0, isolation_level=None)) as database:
-            try:
-                database.execute("BEGIN EXCLUSIVE")
-                return True
-            except sqlite3.OperationalError:
-                engine.signal(signal.SIGCONT)
-                return False
-
-    wait_until(hung, 60, "the engine to hang between two writes")
-
-
 @pytest.mark.full
 def test_a_sleeping_engine_finds_its_work_taken(site):
     """An engine that is stopped longer than its lease drops what it had, and starts anew."""
@@ -542,7 +528,7 @@ def test_a_sleeping_engine_finds_its_work_taken(site):
     site.host.kill_guest("fw")
     number = site.report(uuid)
     wait_until(lambda: site.notification(number)["status"] == "running", what="the claim")
-    hang_between_writes(first, site.services.dir / "masakari.sqlite")
+    site.services.hang_between_writes(first)
     # What 15 s of sleep do, without waiting for them.
     database = sqlite3.connect(site.services.dir / "masakari.sqlite", timeout=60)
     tables = [row[0] for row in database.execute("SELECT sql FROM sqlite_master"

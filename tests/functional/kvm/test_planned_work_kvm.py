@@ -6,11 +6,13 @@ import time
 import pytest
 
 from functional.commands.test_manage_inventory import done, manage
+from functional.kvm.test_engine import counted
 from kit.host import wait_until
 from kit.kvm.kvm_hosts import KvmHosts
 from kit.kvm.placements import guest_known
 from kit.kvm.witness import NOVA_PROGRAM
 from kit.product.rolling_reboot import rolling_reboot
+from kit.services import Rest, free_port
 
 
 def refusal(site, line):
@@ -69,12 +71,10 @@ def test_snapshots_move_with_their_instance():
 @pytest.mark.full
 def test_a_cold_migration():
     with KvmHosts(("h1", "h2"), nfs=True) as site:
-        site.engine()
+        metrics = engine_with_metrics(site)
         uuid = site.guest("h1", "a")
         writer = site.disks[0].wait_writer()
-        begin_stop(site, "host drain h1 --method cold")
-        time.sleep(1)  # the request follows its record
-        site.hosts["h1"].virsh("destroy", "a")
+        obey_stop(site, metrics, "host drain h1 --method cold")
         assert "a: cold-migrated to h2" in done(site.services, "work follow h1")
         site.disks[0].wait_writer(but=writer)
         assert guest_known(site.services, "h2", uuid)
@@ -151,17 +151,32 @@ def begin_stop(site, line):
     wait_until(lambda: "ongoing" in site.status("work", "--json"), 60, "the request")
 
 
+def engine_with_metrics(site):
+    """Starts an engine, and returns a client for its metrics."""
+    metrics = Rest(free_port(), prefix="")
+    site.services.options["metrics"] = {"engine_port": metrics.port}
+    site.engine()
+    return metrics
+
+
+def obey_stop(site, metrics, line):
+    """Ends the guest "a" on h1 once libvirt has the request, which comes after its record."""
+    shutdowns = 'masakari_compute_call_seconds_count{call="shut_down_guest"} '
+    before = counted(metrics, shutdowns)
+    begin_stop(site, line)
+    wait_until(lambda: counted(metrics, shutdowns) > before, 60, "the request to shut down")
+    site.hosts["h1"].virsh("destroy", "a")
+
+
 def test_a_return_starts_a_transient_instance_that_the_drain_has_stopped_and_only_that():
     with KvmHosts(("h1",), nfs=True) as site:
-        site.engine()
+        metrics = engine_with_metrics(site)
         host = site.hosts["h1"]
         uuid = site.guest("h1", "a")
         host.virsh("undefine", "a")
 
         def drain():
-            begin_stop(site, "host drain h1 --stop-unmovable")
-            time.sleep(1)  # the request follows its record
-            host.virsh("destroy", "a")
+            obey_stop(site, metrics, "host drain h1 --stop-unmovable")
             done(site.services, "work follow h1")
 
         drain()

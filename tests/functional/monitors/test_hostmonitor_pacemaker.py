@@ -200,7 +200,7 @@ def test_a_report_keeps_its_age_when_the_clock_jumps(it, step):
     before = it.wait_posts(1)[0]["body"]["notification"]
     it.stop_cleanly()
     clock.write_bytes(struct.pack("=q", step))
-    it.mode("202")
+    it.restart_api("202")
     it.start_monitor(env=shifted)
     after = wait_until(lambda: [post for post in it.posts() if post["status"] == "202"], 60,
                        "the report")[0]["body"]["notification"]

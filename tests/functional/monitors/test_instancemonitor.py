@@ -332,6 +332,8 @@ def test_a_death_while_the_monitor_is_dead(it, host):
     assert it.events() == ["STOPPED_FAILED"]
     posted = it.posts()[0]["body"]["notification"]
     assert posted["payload"]["started_at"] < last_watched < posted["generated_time"]
+    wait_until(lambda: not it.spooled() and it.uuid not in (it.state / "running.json").read_text(),
+               60, "the end of the report to be saved")
     it.monitor.kill()
     it.start_monitor()
     settle()

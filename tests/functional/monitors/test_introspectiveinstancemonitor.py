@@ -89,7 +89,7 @@ def test_reports_that_wait_for_the_api_when_the_monitor_is_restarted(it, site, m
         two.mode = "answer"
     else:
         two.restart()
-    it.mode("202")
+    it.restart_api("202")
     it.start_monitor()
     # A monitor that was killed before it noted the report makes it anew.
     taken = wait_until(lambda: [post["body"]["notification"]["payload"]["instance_uuid"]

@@ -355,10 +355,13 @@ def test_a_report_that_waits_for_the_api_when_the_monitor_is_restarted(place, is
     place.it.wait_log(f"{place.victim} is process")
     place.kill()
     wait_until(place.it.spooled, 60, "the report on disk")
+    saved = place.it.state / "processes"
+    # A monitor that is killed before it has saved this reports the process once more.
+    wait_until(lambda: saved.exists() and "\nreported " in saved.read_text(), 60, "the saved state")
     place.it.monitor.kill()
     if not is_back:
         place.script("start", "exit 1")
-    place.it.mode("202")
+    place.it.restart_api("202")
     place.it.start_monitor()
     wait_until(lambda: not place.it.spooled(), 60, "the end of the report")
     assert [post["body"]["notification"]["payload"]["event"] for post in place.it.posts()

@@ -309,7 +309,7 @@ def test_a_confirmation_names_the_host_and_its_present_failure():
         assert refusal(site, "hosts/cmp1/release", failure_id=earlier)[0] == 409
         assert not {"confirmed_off", "released"} & {one["kind"] for one in events(site)}
 
-        engine.signal(signal.SIGSTOP)
+        site.services.hang_between_writes(engine)
         pending = send(site, path, confirm="cmp1", failure_id=present)
         engine.signal(signal.SIGCONT)
         assert pending[2]["result"] == "pending" and nova.evacuations(guest) == []

@@ -110,7 +110,9 @@ def test_a_token_that_has_ended_is_replaced_once(nova, driver, guest):
 
 
 def test_a_second_evacuation_breaks_the_vm_as_it_does_in_nova(nova, driver, guest):
+    nova.holds_rebuilds = True
     assert [answer["ok"] for answer in driver.many([f"evacuate {guest}"] * 2)] == [True, True]
+    nova.holds_rebuilds = False
     broken = driver.takes("server", guest)
     assert (broken["vm_state"], broken["task_state"]) == ("error", "rebuilding")
     assert "accepted" in nova.evacuations(guest) and "done" not in nova.evacuations(guest)

@@ -53,6 +53,11 @@ class Monitoring:
         self.services.started.append(self.api)
         wait_until(lambda: self.api.must_live() or self._listens(), 60, "the fake API to listen")
 
+    def restart_api(self, mode):
+        """Unlike after mode(), no request that was sent before gets the new answer."""
+        self.api.kill()
+        self.start_api(mode)
+
     def _listens(self):
         try:
             return self.services.rest.call("GET", "", timeout=1)[0] == 200

@@ -20,9 +20,9 @@ from kit.servers.mariadb import MariaDb
 from kit.services import free_port
 
 PROVIDER = "/usr/lib/galera/libgalera_smm.so"
-# A node that is gone is noticed in a second; small buffers, so that nothing big is written.
-TUNING = ("gcache.size=4M;gcs.fc_limit=64;evs.keepalive_period=PT0.2S;evs.inactive_check_period="
-          "PT0.2S;evs.suspect_timeout=PT1S;evs.inactive_timeout=PT2S;evs.install_timeout=PT2S;"
+# Small buffers, so that nothing big is written. The timeouts for a silent node are Galera's own:
+# with shorter ones, a node that stalls on a busy machine would split the cluster.
+TUNING = ("gcache.size=4M;gcs.fc_limit=64;"
           "pc.ignore_sb=true;pc.recovery=false;pc.announce_timeout=PT0.2S")
 OPTIONS = ("--wsrep-on=ON", f"--wsrep-provider={PROVIDER}", "--wsrep-cluster-name=kit",
            "--binlog-format=ROW", "--innodb-autoinc-lock-mode=2", "--wsrep-sst-method=kit",

@@ -234,7 +234,10 @@ def check_frozen(site: Upgrade) -> None:
     nova.fault("servers", "slow", delay_s=2)
     report, guests = fail(site, "host")
     wait_until(lambda: nova.calls["servers"] > 0, 120, "the list of instances")
-    engine.hang()
+    if site.server is None:
+        site.services.hang_between_writes(engine)
+    else:
+        engine.hang()
     site.convert()
     engine.signal(signal.SIGCONT)
     engine.wait_log(site.refusal)
