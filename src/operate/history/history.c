@@ -176,8 +176,9 @@ msk_history_read_engines(MskHistory *self, MskStore *store, GError **error)
     GPtrArray *findings = NULL;
     MskQueueFigure queue[MSK_N_NOTIFICATION_STATUSES];
 
-    if (msk_store_engine_list(store, &engines, error) != MSK_STORE_DONE ||
-        msk_store_queue_figures(store, queue, error) != MSK_STORE_DONE ||
+    /* In this order, so that an engine that has just started and emptied the queue is counted. */
+    if (msk_store_queue_figures(store, queue, error) != MSK_STORE_DONE ||
+        msk_store_engine_list(store, &engines, error) != MSK_STORE_DONE ||
         !msk_open_findings_read(store, &findings, error)) {
         return false;
     }
