@@ -121,14 +121,50 @@ list_hosts(const MskRoomSurvey *self, GError **error)
     return is_listed;
 }
 
+static bool
+is_any_leaving(const GArray *verdicts)
+{
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        if (g_array_index(verdicts, MskVerdict, i).instance->is_leaving) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Each host takes two requests to Placement, so only those with listed instances are read again. */
+static void
+keep_room(MskSurvey *survey, const MskSurvey *earlier)
+{
+    for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
+        MskTarget *host = g_ptr_array_index(survey->cloud.hosts, i);
+        const MskTarget *known = g_hash_table_lookup(earlier->by_name, host->name);
+
+        if (host->instances == NULL && !host->is_failed && known != NULL && known->is_room_known) {
+            host->is_room_known = true;
+            host->free = known->free;
+            host->total = known->total;
+            host->most = known->most;
+        }
+    }
+}
+
 bool
 msk_room_survey_read(MskRoomSurvey *self, GError **error)
 {
+    /* Only the allocations of its target may show that an instance is leaving. */
+    bool keeps_room = self->verdicts != NULL && self->survey->cloud.has_scheduler &&
+                      !is_any_leaving(self->verdicts);
+    g_autoptr(MskSurvey) earlier = g_steal_pointer(&self->survey);
+
     forget_reading(self);
     self->survey = msk_survey_new(MSK_SURVEY_RECOVERY);
     if (msk_survey_load_hosts(self->survey, self->context, error) != MSK_STORE_DONE ||
         !list_hosts(self, error)) {
         return false;
+    }
+    if (keeps_room) {
+        keep_room(self->survey, earlier);
     }
     self->survey->until_us = msk_now_us() + MSK_ROOM_SURVEY_US;
     if (!msk_survey_read(self->survey, self->context, error)) {

@@ -38,7 +38,7 @@ void msk_room_survey_add_sources(MskRoomSurvey *self, const MskRoomProposal *pro
 /** msk_room_survey_add_search: @search: on an earlier reading. */
 void msk_room_survey_add_search(MskRoomSurvey *self, const MskRoomSearch *search);
 
-/** msk_room_survey_read: it frees the reading before it.
+/** msk_room_survey_read: it frees the reading before it, and may take over its free room.
  *  @error: also %MSK_ERROR_UNAVAILABLE if Nova has not told the room or the groups. */
 bool msk_room_survey_read(MskRoomSurvey *self, GError **error);
 
