@@ -109,14 +109,6 @@ def test_the_storage_is_tried_and_corosyncs_file_is_read(tmp_path):
             "name": "kvm", "nodes": [{"name": "h1", "id": 7, "address": "h1"}]}
 
 
-def test_only_a_name_that_is_nearly_a_known_one_is_called_misspelt():
-    documented = "masakari_watchdog: false\n# masakari_kvm_storage:\n"
-    names = ["masakari_watchdog", "masakari_kvm_storage", "_masakari_kvm_storage", "bmc",
-             "masakari_my_rack", "Masakari_Watchdog", "masakari_kvm_storge"]
-    assert [said.split()[2] for said in FILTERS["misspellings"](names, documented)] == [
-        "Masakari_Watchdog", "masakari_kvm_storge"]
-
-
 @pytest.mark.parametrize("files, said", [
     (["a_1_all.deb", "b_1_amd64.deb"], None),
     ([], "/debs lacks the packages of masakari-c. Run `make packages`"),

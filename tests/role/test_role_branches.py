@@ -10,8 +10,8 @@ from role.osa_cloud import CASE_LIMIT, ROLES, USER_RC
 pytestmark = [pytest.mark.xdist_group("role"), CASE_LIMIT, pytest.mark.full]
 CHECK = f"{ROLES}/os_masakari/examples/check.yml"
 REMEDY = "Add the line `export ANSIBLE_SKIP_TAGS=pacemaker-corosync`"
-ENGINE = {"masakari_cluster_mode": "engine",
-          "masakari_fence_device": {"agent": "fence_ipmilan", "ip": "127.0.0.1"}}
+BMC = {"agent": "fence_ipmilan", "ip": "127.0.0.1"}
+ENGINE = {"masakari_cluster_mode": "engine", "masakari_fence_device": BMC}
 
 
 def play_on_a_member(cloud, *arguments, **variables):
@@ -37,7 +37,12 @@ def test_the_guides_line_skips_the_cluster_also_beside_other_tags(deployed):
 @pytest.mark.parametrize("variables, said", [
     (ENGINE, REMEDY),
     ({"masakari_cluster_max_members": 1}, "Corosync is made for small clusters"),
-], ids=["cluster play", "size"])
+    ({"masakari_cluster_mode": "external"}, "it overwrites your corosync.conf"),
+    ({"masakari_service_password": None}, "masakari_service_password is not set"),
+    ({"masakari_monitor_corosync_multicast_interface": "eth7"}, "is missing or has no IPv4"),
+    ({"masakari_fence_device": BMC}, "they have the same fence device (127.0.0.1)"),
+    ({"masakari_fence_device": {**BMC, "password": "{{ forgotten }}"}}, "undefined"),
+], ids=["cluster play", "size", "external", "secret", "interface", "copied BMC", "BMC password"])
 def test_the_check_refuses_what_cannot_work(deployed, variables, said):
     play = deployed.play(playbook=CHECK, ok=False, **variables)
     assert play.status != 0 and said in play.text, play.text
@@ -48,6 +53,15 @@ def test_the_check_accepts_a_host_that_is_in_no_cluster_yet(deployed):
     play = deployed.play("--skip-tags", "pacemaker-corosync", playbook=CHECK,
                          masakari_cluster_mode="remote")
     assert play.changed == dict.fromkeys(["localhost", "infra1", *deployed.compute], 0)
+
+
+def test_the_check_refuses_a_member_that_the_playbook_would_not_add(deployed):
+    """The operator has skipped the cluster play, and misspelled the mode."""
+    deployed.place(["infra1"], [*deployed.compute, "spare1"])
+    play = deployed.play("--skip-tags", "pacemaker-corosync", playbook=CHECK, ok=False,
+                         masakari_clustermode="engine")
+    assert play.status != 0 and "spare1 is not in a cluster" in play.text, play.text
+    assert set(re.findall(r"Did you mean (\w+)", play.text)) == {"masakari_cluster_mode"}
 
 
 def test_the_check_names_the_key_of_an_empty_group(deployed):

@@ -13,6 +13,7 @@ from kit.services import program
 
 ROLE = ROOT / "deploy/os_masakari"
 FILTERS = runpy.run_path(ROLE / "filter_plugins/masakari.py")
+INVENTORY = runpy.run_path(ROLE / "filter_plugins/masakari_inventory.py")
 PROTECTION = runpy.run_path(ROLE / "filter_plugins/masakari_protection.py")
 IPMI, CEPH = {"agent": "fence_ipmilan"}, {"agent": "fence_ceph_blocklist"}
 
@@ -33,6 +34,34 @@ def test_the_hosts_are_named_from_what_the_real_programs_print():
     assert PROTECTION["is_settling"](results[1])
     assert [PROTECTION["awaits_check_ins"](results[0], [name]) for name in ("cmp1", "cmp2")] == [
         True, False]
+
+
+def test_only_a_name_that_is_nearly_a_known_one_is_called_misspelt():
+    documented = "masakari_watchdog: false\n# masakari_kvm_storage:\n"
+    names = ["masakari_watchdog", "masakari_kvm_storage", "_masakari_kvm_storage", "bmc",
+             "masakari_my_rack", "Masakari_Watchdog", "masakari_kvm_storge"]
+    assert [said.split()[2] for said in INVENTORY["misspellings"](names, documented)] == [
+        "Masakari_Watchdog", "masakari_kvm_storge"]
+
+
+@pytest.mark.parametrize("first, second, is_shared", [
+    ({**IPMI, "password": "a"}, {"password": "b"}, True),
+    (IPMI, {"ip": "other"}, False),
+    (IPMI, {"ipport": 6231}, False),
+    ({"agent": "fence_apc", "plug": 1}, {"plug": "1"}, True),
+    ({"agent": "fence_apc", "plug": 1}, {"plug": 2}, False),
+    ({"agent": "fence_virsh"}, {}, False),
+])
+def test_two_hosts_may_share_only_a_device_that_tells_them_apart(first, second, is_shared):
+    devices = {"a": {"ip": "bmc", **first}, "b": {"ip": "bmc", **first, **second}}
+    assert bool(INVENTORY["shared_devices"](INVENTORY["fixed_devices"](devices))) == is_shared
+
+
+@pytest.mark.parametrize("value, is_undefined", [
+    ("{{ secret }}", True), ("{{bmcs[inventory_hostname]}}.example.org", True),
+    ("{short}-bmc", False), ("p{{4$$}}", False), (623, False)])
+def test_a_template_that_was_left_as_it_is_is_found(value, is_undefined):
+    assert bool(INVENTORY["undefined_options"]({"a": {"password": value}})) == is_undefined
 
 
 def finding(**keys):

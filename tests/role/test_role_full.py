@@ -89,7 +89,7 @@ def test_a_setting_that_is_refused_leaves_the_services_alone(deployed, variables
     play = deployed.configure("--limit", "infra1,compute1", ok=False, **variables)
     failed = play.text[play.text.rindex("\nfatal: "):]
     assert play.status != 0
-    assert said in failed and "stays as it is" in failed and "Correct the variable" in failed
+    assert said in failed and "stays as it is" in failed and "the variable that sets" in failed
     assert pids(deployed) == before
     assert deployed.ask("GET", "/v1/segments", deployed.token())[0] == 200
     assert not SECRETS.findall(play.text)

@@ -110,6 +110,11 @@ def test_a_setting_that_one_host_refuses_stops_nothing_anywhere(python):
     assert "is undefined" not in said
 
 
+def test_a_password_that_was_never_deployed_stops_nothing(python):
+    said = refused(python, masakari_container_mysql_password="5ec4e7-new")
+    assert "Access denied" in said and "correct the password in user_secrets.yml" in said
+
+
 def test_python_takes_over_again_if_no_engine_starts(python):
     said = refused(python, restarts=ENGINE,
                    masakari_engine_init_overrides={"Service": {"ExecStartPre": "/bin/false"}})

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Filters of the role masakari_kvm: what is wrong with the inventory and the hosts, and what
 follows from their state. A problem names the object, the cause and the remedy."""
-import difflib
 import itertools
 import os
 import re
+import runpy
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -16,8 +16,9 @@ CLUSTER = "kvm"
 MIN_HOSTS, MAX_HOSTS = 3, 16
 OLDEST_DEBIAN = 12
 SECRET = re.compile("passw|secret|token|community|hexadecimal")
-# The options that tell one device from another.
-IDENTITY = ("ip", "ipaddr", "ipport", "plug", "port", "target", "systems_uri")
+# Ansible loads the filters of os_masakari only with that role, after the first checks.
+INVENTORY = runpy.run_path(os.path.join(
+    os.path.dirname(__file__), "../../os_masakari/filter_plugins/masakari_inventory.py"))
 
 
 def _grouped(found: Iterable[tuple[str, str]]) -> list[str]:
@@ -65,23 +66,11 @@ def _host_problems(name: str, result: Data, device: Any) -> Iterator[str]:
                " {agent: fence_ipmilan, ip: ADDRESS, username: USER, password: SECRET}.")
 
 
-def _shared_devices(devices: ByHost) -> Iterator[str]:
-    users: dict[tuple[str, ...], list[str]] = {}
-    for name, device in devices.items():
-        if isinstance(device, Mapping) and any(key in device for key in IDENTITY):
-            users.setdefault(tuple(str(device.get(key, "")) for key in IDENTITY), []).append(name)
-    for identity, names in users.items():
-        if len(names) > 1:
-            yield (f"{', '.join(names)}: they have the same fence device"
-                   f" ({' '.join(filter(None, identity))}), so fencing one would power off"
-                   " another. Correct ip or plug in masakari_fence_device.")
-
-
 def inventory_problems(results: ByHost, devices: ByHost, storage: str) -> list[str]:
     """What is wrong before any host is read. `results`: those of gathering the facts."""
     problems = _grouped((name, text) for name, result in results.items()
                         for text in _host_problems(name, result, devices[name]))
-    problems += _shared_devices(devices)
+    problems += INVENTORY["shared_devices"](devices)
     if not MIN_HOSTS <= len(results) <= MAX_HOSTS:
         problems.append(
             f"The group kvm has {len(results)} hosts, and needs {MIN_HOSTS} to {MAX_HOSTS}: fewer"
@@ -95,15 +84,6 @@ def inventory_problems(results: ByHost, devices: ByHost, storage: str) -> list[s
             " digits and the characters . _ + @ -. Mount the shared file system on all hosts, and"
             " name that directory, such as /srv/kvm.")
     return problems
-
-
-def misspellings(names: Iterable[str], documented: str) -> list[str]:
-    """Ansible ignores a variable that nothing uses. `documented`: the text of the defaults."""
-    known = sorted(set(re.findall(r"\bmasakari_\w+", documented)))
-    return [f"The variable {name} has no effect. Did you mean {close[0]}? If it is your own, give"
-            " it a name that differs more."
-            for name in sorted(set(names).difference(known)) if not name.startswith("_")
-            and (close := difflib.get_close_matches(name.lower(), known, 1, 0.9))]
 
 
 def package_problems(directory: str, paths: Iterable[str], wanted: Iterable[str]) -> list[str]:
@@ -345,6 +325,7 @@ class FilterModule:
 
     def filters(self) -> dict[str, Callable[..., Any]]:
         """The filters by name."""
-        functions: list[Callable[..., Any]] = [inventory_problems, misspellings, package_problems,
-                                               queries, device_problems, site, ini, findings]
+        functions: list[Callable[..., Any]] = [
+            inventory_problems, INVENTORY["misspellings"], package_problems, queries,
+            device_problems, site, ini, findings]
         return {f"masakari_kvm_{function.__name__}": function for function in functions}

@@ -26,6 +26,8 @@
   user: root
   vars:
     _masakari_is_preflight: true
+    # As in the cluster play, where only user_variables.yml can override it, and no variable of a group.
+    pacemaker_corosync_install: true
   tasks:
     - name: Read the variables of os_masakari
       ansible.builtin.import_role:

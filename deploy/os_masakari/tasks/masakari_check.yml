@@ -3,7 +3,7 @@
 
 - name: Check for missing secrets
   ansible.builtin.assert:
-    that: lookup('ansible.builtin.vars', item, default='') | string | length > 0
+    that: lookup('ansible.builtin.vars', item, default='') | default('', true) | string | length > 0
     fail_msg: "{{ item }} is not set: add it to user_secrets.yml and run scripts/pw-token-gen.py"
     quiet: true
   loop: "{{ _masakari_secrets }}"
@@ -175,6 +175,22 @@
     - ansible_run_tags | intersect(['all', 'masakari-config', 'masakari-cluster']) | length > 0
     - "'masakari-cluster' not in ansible_skip_tags"
 
+# The engines refuse to use a device that two hosts have. Pacemaker would use it.
+- name: Check the options of the fence devices
+  ansible.builtin.assert:
+    that: _masakari_device_problems | length == 0
+    fail_msg: "{{ _masakari_device_problems | join(' ') }}"
+    quiet: true
+  vars:
+    _masakari_in_pacemaker: "{{ dict(_masakari_fence_devices if masakari_cluster_mode in ['cluster', 'remote'] else []) }}"
+    _masakari_device_problems: >-
+      {{
+        (_masakari_engine_devices if 'masakari-engine' in _masakari_here else {}) | masakari_undefined_options
+          + _masakari_in_pacemaker | masakari_undefined_options
+          or _masakari_in_pacemaker | masakari_fixed_devices | masakari_shared_devices
+      }}
+  when: "'masakari-engine' in _masakari_here or inventory_hostname in _masakari_members and not _masakari_engine_fences"
+
 - name: Check the extra processes
   ansible.builtin.assert:
     that: masakari_monitors_process_overrides is not mapping or masakari_monitors_process_overrides | length == 0
@@ -183,13 +199,14 @@
       processes, use masakari_process_list_extra.
     quiet: true
 
-- name: Warn about ignored or renamed variables, and monitors that will be stopped
+- name: Warn about misspelled, ignored or renamed variables, and monitors that will be stopped
   ansible.builtin.debug:
     msg: "{{ _masakari_notices }}"
   vars:
     _masakari_set: "{{ query('ansible.builtin.varnames', '^masakari_') }}"
     _masakari_notices: >-
-      {%- set notices = [] -%}
+      {%- set notices = _masakari_set | reject('in', _masakari_without_effect) | reject('in', _masakari_python_sources)
+            | reject('in', _masakari_renamed) | masakari_misspellings(lookup('ansible.builtin.file', role_path ~ '/defaults/main.yml')) -%}
       {%- for name, reason in _masakari_without_effect.items() if name in _masakari_set -%}
       {%-   set _ = notices.append(name ~ ' has no effect: ' ~ reason) -%}
       {%- endfor -%}

@@ -21,7 +21,8 @@
     quiet: true
   when:
     - not ansible_check_mode
-    - not _masakari_is_preflight | default(false)
+    # Before the playbook, the cluster may still be built by its cluster play, or by examples/cluster.yml.
+    - not _masakari_is_preflight | default(false) or masakari_cluster_mode == 'cluster' and 'pacemaker-corosync' in ansible_skip_tags
 
 # A run with --limit knows nothing of the others, and the first control host nothing of the next. One that was fenced stays off.
 - name: Gather the names and addresses of the other members

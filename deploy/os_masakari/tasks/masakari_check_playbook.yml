@@ -12,10 +12,12 @@
     fail_msg: >-
       masakari_cluster_mode is {{ masakari_cluster_mode }}, but the playbook openstack.osa.masakari makes all compute hosts members of
       a cluster{{ (_masakari_osa_major | int < 33) | ternary(', and ignores pacemaker_corosync_install before 2026.1', '') }}.
-      Add the line `export ANSIBLE_SKIP_TAGS=pacemaker-corosync` to /etc/openstack_deploy/user.rc. If the playbook has built that
-      cluster already, also follow "Leave an existing cluster" in docs/install/openstack-ansible.md.
+      Add the line `export ANSIBLE_SKIP_TAGS=pacemaker-corosync` to /etc/openstack_deploy/user.rc.
+      {{ 'Otherwise it overwrites your corosync.conf.' if masakari_cluster_mode == 'external' else
+        'If the playbook has built that cluster already, also follow "Leave an existing cluster" in docs/install/openstack-ansible.md.' }}
     quiet: true
   when:
-    - masakari_cluster_mode in ['engine', 'remote']
+    # Within that playbook, a refusal would come too late to save an external cluster's configuration.
+    - masakari_cluster_mode in ['engine', 'remote'] or masakari_cluster_mode == 'external' and _masakari_is_preflight | default(false)
     - openstack_release is defined
     - ansible_run_tags | intersect(['all', 'pacemaker-corosync']) | length > 0

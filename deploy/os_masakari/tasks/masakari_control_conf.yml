@@ -73,5 +73,6 @@
         msg: >-
           {{ masakari_etc_dir }}/masakari.conf stays as it is, and so do the services:
           {{ (ansible_failed_result.stderr | default(ansible_failed_result.msg, true)).splitlines() | last }}.
-          Correct the variable that sets it, such as masakari_masakari_conf_overrides, and run the playbook again.
+          If a service is down, start it. Otherwise correct the password in user_secrets.yml, or the variable that sets the option, such as
+          masakari_masakari_conf_overrides. Then run the playbook again.
       when: ansible_failed_result is defined  # any_errors_fatal brings the other hosts here too

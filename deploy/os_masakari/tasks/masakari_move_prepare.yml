@@ -20,6 +20,26 @@
 
 - name: Check the variables
   ansible.builtin.import_tasks: masakari_check.yml
+  vars:
+    _masakari_is_preflight: "{{ masakari_cluster_mode == 'external' }}"  # in the other modes, the cluster has to exist already
+
+- name: Check that the cluster runs
+  when: masakari_cluster_mode in ['cluster', 'remote'] and inventory_hostname in _masakari_members
+  block:
+    - name: Ask Pacemaker for the quorum
+      ansible.builtin.command:
+        cmd: crm_node --quorum
+      register: _masakari_quorum
+      changed_when: false
+      failed_when: false
+
+    - name: Check that the member has quorum
+      ansible.builtin.assert:
+        that: _masakari_quorum.stdout | default('') == '1'
+        fail_msg: >-
+          Pacemaker does not run on {{ inventory_hostname }}, or has no quorum, so the new host monitor could not watch the hosts.
+          Start corosync and pacemaker on all members, wait until crm_mon shows them online, and run the playbook again.
+        quiet: true
 
 - name: Compare the names of the hosts with Nova's
   ansible.builtin.import_tasks: masakari_names.yml

@@ -336,7 +336,11 @@ _masakari_misnamed: >-
   {%-   set _ = found.append(host) -%}
   {%- endfor -%}
   {{ found }}
-_masakari_silent_members: "{{ _masakari_unknown | select('in', _masakari_members) | join(', ') }}"
+# A member that has answered, but lacks the cluster's interface, is not one of them.
+_masakari_silent_members: >-
+  {%- for host in _masakari_unknown if host in _masakari_members and 'interfaces' not in hostvars[host].ansible_facts -%}
+  {{ host ~ ('' if loop.last else ', ') }}
+  {%- endfor -%}
 _masakari_members_without_ipv4: >-
   {%- set hosts = [] -%}
   {%- for host in _masakari_members
@@ -348,9 +352,9 @@ _masakari_members_problem: >-
   {{
     'Ansible does not reach ' ~ _masakari_silent_members ~ ', and the cluster needs the addresses of its members. Start them, or '
       ~ 'take them out of the inventory'
-    if _masakari_silent_members | length > 0 else
-    'The interface ' ~ masakari_monitor_corosync_multicast_interface ~ ' (masakari_monitor_corosync_multicast_interface) has no IPv4 '
-      ~ 'address on ' ~ _masakari_members_without_ipv4 | join(', ') ~ ', and the role pacemaker_corosync needs one. Name another '
+    if _masakari_silent_members else
+    'The interface ' ~ masakari_monitor_corosync_multicast_interface ~ ' (masakari_monitor_corosync_multicast_interface) is missing or '
+      ~ 'has no IPv4 address on ' ~ _masakari_members_without_ipv4 | join(', ') ~ ', and the role pacemaker_corosync needs one. Name another '
       ~ 'interface, or keep the cluster yourself and set masakari_cluster_mode: external'
     if _masakari_members_without_ipv4 | length > 0 else
     'Two members of the cluster would have the same number in Corosync, which is made from the last two bytes of their addresses. '

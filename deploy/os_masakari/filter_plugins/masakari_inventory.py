@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Filters that find the slips in an inventory which Ansible accepts. The role masakari_kvm uses
+these functions too."""
+import difflib
+import re
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
+
+# The options that tell one device from another.
+ADDRESS = ("ip", "ipaddr", "ipport")
+SELECTORS = ("plug", "port", "target", "systems_uri", "uuid")
+IDENTITY = (*ADDRESS, "switch", *SELECTORS)
+# Agents that switch the machine at their address. A DRAC and a Moonshot can be a chassis.
+BMC_AGENT = re.compile("fence_(amt|idrac|ilo(?!_moonshot)|imm|ipmi|redfish|rs[ab])")
+
+
+def shared_devices(devices: Mapping[str, Any]) -> list[str]:
+    """A sentence for each device that several hosts have."""
+    users: dict[tuple[str, ...], list[str]] = {}
+    for name, device in devices.items():
+        if isinstance(device, Mapping) and any(key in device for key in IDENTITY):
+            users.setdefault(tuple(str(device.get(key, "")) for key in IDENTITY), []).append(name)
+    return [f"{', '.join(names)}: they have the same fence device"
+            f" ({' '.join(filter(None, identity))}), so fencing one would power off another."
+            " Correct ip or plug in masakari_fence_device."
+            for identity, names in users.items() if len(names) > 1]
+
+
+def fixed_devices(devices: Mapping[str, Any]) -> dict[str, Any]:
+    """Those that always switch the same machine. Pacemaker gives the others the name of the host
+    as their plug, so hosts may share them."""
+    return {name: device for name, device in devices.items()
+            if BMC_AGENT.match(str(device["agent"])) or any(key in device for key in SELECTORS)}
+
+
+def undefined_options(devices: Mapping[str, Any]) -> list[str]:
+    """Before ansible-core 2.19, hostvars leaves a template as it is if its variable is undefined.
+    The value may be a password, so it is not shown."""
+    return [f"{name}: the option {key} of its fence device uses an undefined variable. Define that"
+            " variable, and a password in user_secrets.yml."
+            for name, device in devices.items() for key, value in device.items()
+            if re.search(r"\{\{ *[A-Za-z_]\w*([ .|[].*)?\}\}", str(value))]
+
+
+def misspellings(names: Iterable[str], documented: str) -> list[str]:
+    """Ansible ignores a variable that nothing uses. `documented`: text with all known names."""
+    known = sorted(set(re.findall(r"\bmasakari_\w+", documented)))
+    return [f"The variable {name} has no effect. Did you mean {close[0]}? If it is your own, give"
+            " it a name that differs more."
+            for name in sorted(set(names).difference(known)) if not name.startswith("_")
+            and (close := difflib.get_close_matches(name.lower(), known, 1, 0.9))]
+
+
+class FilterModule:
+    """What Ansible looks for."""
+
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        """The filters by name."""
+        functions: list[Callable[..., Any]] = [shared_devices, fixed_devices, undefined_options,
+                                               misspellings]
+        return {f"masakari_{function.__name__}": function for function in functions}
