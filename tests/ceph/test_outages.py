@@ -47,7 +47,7 @@ def test_a_short_outage_moves_nothing_and_a_crash_waits_for_its_end(kind):
         crashed.crash()
         wait_for(lambda: "it comes back with that storage" in site.status("hosts"), "the crash")
         assert site.status("hosts").startswith("2 instances are down")  # the other one hangs
-        time.sleep(10)
+        site.services.wait_for_turns()
         assert crashed.hosts() == []
         site.restore("cmp3")
         assert wait_restarted(crashed, writers[1]) == "cmp3"
@@ -109,6 +109,7 @@ def test_a_common_outage_holds_every_recovery(kind, outage):
         site.die("cmp3")
         wait_for(lambda: "gate 'storage'" in site.status("hosts"), "the gate to hold")
         time.sleep(IMPATIENT["storage_loss_timeout"] + 5)
+        site.services.wait_for_turns()
         assert victim.hosts() == []
         assert "is not at fault" in site.manage("host", "fence", "cmp2", "--yes").stderr
         outage(site, False)

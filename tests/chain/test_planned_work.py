@@ -129,6 +129,7 @@ def test_the_time_in_novas_queue_does_not_count(chain):
             chain.masakari.manage("host", "drain", "cmp2", "--target", "cmp3", "--no-wait")
             wait_until(lambda: live_migrations(chain, queued) == ["queued"], LIMIT_S, "the queue")
             time.sleep(limit_s + 5)
+            chain.masakari.wait_for_turns()
             assert live_migrations(chain, queued) == ["queued"]
         chain.masakari.manage("work", "follow", "cmp2")
         assert live_migrations(chain, queued) == ["completed"]

@@ -19,6 +19,7 @@ def test_a_guest_that_got_errors_is_restarted_afterwards(chain):
         try:
             instance.wait_notified("STORAGE_FAILED")
             time.sleep(OUTAGE_S)
+            chain.masakari.wait_for_turns()
             assert instance.qemus() == qemus
         finally:
             subprocess.run(["chattr", "-i", instance.disk.path], check=True)
@@ -38,6 +39,7 @@ def test_a_guest_on_a_full_disk_is_resumed_afterwards(chain):
         instance.virsh("resume")
         instance.wait_notified("STORAGE_FAILED")
         time.sleep(OUTAGE_S)
+        chain.masakari.wait_for_turns()
         assert instance.virsh("domstate", "--reason") == "paused (I/O error)"
         host.path("/run/small/filler").unlink()
         instance.wait_notified("RESUME_AFTER_IO_ERRORS")

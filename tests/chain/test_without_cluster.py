@@ -191,6 +191,7 @@ def test_nothing_is_fenced_during_or_after_an_outage(fencing, outage):
         chain.wait_armed()
         chain.wait_in_service(*HOSTS)
         instance.wait_running()
+        chain.masakari.wait_for_turns()
         watch(chain, instance, began, 0)
         assert (instance.record.host, instance.disk.writer()) == ("cmp3", writer)
         chain.engine.must_live()

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """masakari-hostmonitor on h1, with a real Consul cluster of three agents."""
 import signal
-import time
 
 import pytest
 
@@ -51,7 +50,7 @@ def test_without_a_leader_nothing_is_reported(consul, it):
     consul.kill("h2", "h3")
     it.wait_log("the cluster has no quorum; nothing is reported until it has")
     consul.wait_failed("h1", "h2", "h3")
-    time.sleep(3)  # the monitor asks three times more
+    it.wait_idle(3)  # the monitor asks three times more
     assert it.host_reports() == []
     assert it.log().count("has no quorum") == 1
     consul.start("h2")

@@ -114,6 +114,7 @@ def test_a_living_host_is_left_alone_when_the_conductor_of_its_cell_dies(own_clo
         wait_until(lambda: "no other compute service of its failover segment" in " ".join(
             run_status(site.services, "hosts").stdout.split()), 120, "the hold", 2)
         time.sleep(3 * nova.heartbeat_s)
+        site.services.wait_for_turns()
         services = nova.services()
         assert services["cmp2"]["state"] == "up" and not services["cmp5"]["forced_down"]
 

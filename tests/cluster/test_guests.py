@@ -91,7 +91,8 @@ def test_python_monitors_beside_ours():
         it.cluster.power.order = "obey"
         second = disk.wait_writer(but=first)
         check_finished(it)
-        time.sleep(15)  # the other monitors report it, too
+        it.wait_idle(15)  # the other monitors report it, too
+        it.engines.wait_for_turns()
         assert disk.writer() == second
 
 
@@ -123,7 +124,8 @@ def test_a_second_guest_on_a_disk_is_noticed():
         wait_until(lambda: host.virsh("domstate", "one") == "shut off", 60, "libvirt to see it")
         host.virsh("start", "one")
         disk.wait_writer(but=first)
-        time.sleep(0.5)
+        count = disk.count()
+        wait_until(lambda: disk.count() > count + 2, 60, "the guest to go on")
         assert not disk.twice()
         host.start_guest(guest.firmware("two", devices=[disk.device()]))
         wait_until(disk.twice, 60, "a guest to notice the other")

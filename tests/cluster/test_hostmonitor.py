@@ -88,7 +88,7 @@ def test_a_host_that_dies_on_maintenance_is_reported_afterwards():
         it.mode("202 409")
         wait_until(lambda: it.posts()[-1]["status"] == "202", 60, "the report")
         assert it.reports()[-1] == "h3 STOPPED NORMAL fenced"
-        time.sleep(2 * QUIET_S)
+        it.wait_idle(2 * QUIET_S)
         assert it.posts()[-1]["status"] == "202"
 
 
@@ -376,7 +376,7 @@ def test_two_hosts_at_once():
         for name in dead:
             it.cluster.crash(name)
         wait_until(lambda: len(it.reports()) >= 2, 120, "two reports")
-        time.sleep(QUIET_S)
+        it.wait_idle(QUIET_S)
         assert sorted(it.reports()) == sorted(f"{name} STOPPED NORMAL fenced" for name in dead)
 
 

@@ -157,15 +157,16 @@ class Process:
 
     def hang(self):
         """SIGSTOP, and waits until it has come to all threads: on a busy machine one may go on."""
-        def stopped():
-            try:
-                return all(stat.read_text().rpartition(") ")[2].startswith("T")
-                           for stat in pathlib.Path(f"/proc/{self.pid}/task").glob("*/stat"))
-            except OSError:  # a thread that ended just now
-                return False
-
         self.signal(signal.SIGSTOP)
-        wait_until(stopped, 60, f"{self.name} to be stopped")
+        wait_until(lambda: self.thread_states() <= {"T"}, 60, f"{self.name} to be stopped")
+
+    def thread_states(self):
+        """The letters that ps shows for its threads."""
+        try:
+            return {stat.read_text().rpartition(") ")[2][0]
+                    for stat in pathlib.Path(f"/proc/{self.pid}/task").glob("*/stat")}
+        except OSError:  # a thread that ended just now
+            return {"R"}
 
     def kill(self):
         """SIGKILL, and waits for the end."""
@@ -205,6 +206,22 @@ class Process:
         if not self.alive():
             raise KitError(f"{self.name} ended with status {self.popen.returncode};"
                            f" its log {self.log} ends:\n{tail(self.log)}")
+
+
+def wait_idle(seconds, *processes):
+    """Waits until programs have had nothing to do for so long in all. The time in which one of them
+    works, or waits for a processor or the disk, does not count. Call it before you assert that a
+    monitor has done nothing: after a sleep, a starved monitor would pass too."""
+    interval, idle_s = 0.05, 0
+
+    def is_enough():
+        nonlocal idle_s
+        if not any(each.alive() and each.thread_states() & {"R", "D"} for each in processes):
+            idle_s += interval
+        return idle_s > seconds + interval
+
+    wait_until(is_enough, seconds + 120, f"{[each.name for each in processes]} to be idle",
+               interval)
 
 
 def environment(**values):

@@ -25,8 +25,10 @@ import shutil
 import signal
 import socket
 import sqlite3
+import subprocess
 import threading
 import time
+import urllib.parse
 
 from kit import host as kit_host
 from kit.host import BUILD, KitError, Process, tail
@@ -308,6 +310,18 @@ class Services:
         """Starts masakari-instancemonitor."""
         return self.start("masakari-instancemonitor", monitor=True, **kwargs)
 
+    def _rows(self, query):
+        url = urllib.parse.urlsplit(self.options["database"]["connection"])
+        if url.scheme == "sqlite":
+            with contextlib.closing(sqlite3.connect(url.path[1:], timeout=60)) as database:
+                return database.execute(query).fetchall()
+        text = subprocess.check_output(
+            ["mariadb", "--no-defaults", "--batch", "--skip-column-names", f"--host={url.hostname}",
+             f"--port={url.port}", f"--user={url.username}",
+             f"--password={urllib.parse.unquote(url.password)}", f"--execute={query}",
+             url.path[1:]], text=True, timeout=60)
+        return [line.split("\t") for line in text.splitlines()]
+
     def wait_for_turns(self):
         """Returns when an engine has looked at all its work since the call. A test calls it before
         it asserts that nothing has happened: after a sleep, a starved engine would pass too.
@@ -317,11 +331,8 @@ class Services:
         seen = collections.defaultdict(set)
 
         def has_renewed_twice():
-            with contextlib.closing(sqlite3.connect(self.dir / "masakari.sqlite",
-                                                    timeout=60)) as database:
-                for engine, until in database.execute(
-                        "SELECT uuid, lease_until FROM masakari_c_engines"):
-                    seen[engine].add(until)
+            for engine, until in self._rows("SELECT uuid, lease_until FROM masakari_c_engines"):
+                seen[engine].add(until)
             return any(len(leases) > 2 for leases in seen.values())
 
         kit_host.wait_until(has_renewed_twice, 120, "an engine to take its turns", 0.2)

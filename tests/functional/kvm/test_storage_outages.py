@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """A real guest whose storage fills up: nothing is restarted meanwhile, and it runs afterwards."""
 import json
-import time
 
 import pytest
 
-from kit.host import wait_until
+from kit.host import wait_idle, wait_until
 from kit.kvm import guest
 from kit.kvm.kvm_hosts import KvmHosts
 from kit.kvm.witness import Witness
@@ -115,7 +114,7 @@ def test_silence_is_not_health(site, then):
     wait_failed(site, 1)
     host.virsh("suspend", "guest")
     monitor.wait_log(" its storage ", "instance ", count=2)
-    time.sleep(5)  # two more probes
+    wait_idle(5, monitor)  # two more probes
     assert storage_events(site) == ["STORAGE_FAILED"]
     assert len(monitor.wait_log("its storage cannot be checked: ")) == 1
     filler.unlink()

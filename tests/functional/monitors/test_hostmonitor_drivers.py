@@ -3,7 +3,6 @@
 come in pieces. tests/cloud/test_consul.py and test_kubernetes.py have the real servers."""
 import re
 import statistics
-import time
 
 import pytest
 
@@ -114,7 +113,7 @@ def test_a_delayed_report_is_not_sent_after_the_host_is_back(it, agents):
     monitor = start(it)
     it.wait_posts(3)
     see(agents["storage"], "h3", ALIVE)
-    time.sleep(2)  # for an attempt that the last poll had allowed
+    it.wait_idle(2)  # for an attempt that the last poll had allowed
     it.mode("202")
     monitor.wait_log("is accepted")
     assert [post["body"]["notification"]["payload"]["event"] for post in it.posts()
@@ -279,7 +278,7 @@ def test_kubernetes_without_the_right_to_watch_keeps_the_interval(it, tmp_path):
     it.options["host"]["monitoring_interval"] = 3600
     monitor = start(it, env=env)
     monitor.wait_log("may list nodes but not watch them")
-    time.sleep(7)  # whoever lists them again and again needs time to do it
+    it.wait_idle(7)  # whoever lists them again and again needs time to do it
     lists = [path for path, _ in server.asked if "watch=true" not in path]
     assert len(lists) <= 2  # the second one follows the reading of the segments
     assert monitor.log.read_text(encoding="utf-8").count("may list nodes") == 1

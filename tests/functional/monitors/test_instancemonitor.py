@@ -37,9 +37,9 @@ def wait_remembered(it):
                "the memory to have the guest")
 
 
-def settle(seconds=1.5):
+def settle(it, seconds=1.5):
     """Time for what must not happen."""
-    time.sleep(seconds)
+    it.wait_idle(seconds, it.host.libvirtd_process)
 
 
 def is_down(host, name="vm"):
@@ -56,7 +56,7 @@ def test_a_killed_qemu_is_reported_once(it, host):
     host.kill_guest("vm")
     post = it.wait_posts(1)[0]
     notification = post["body"]["notification"]
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_FAILED"]
     assert post["path"] == "/v1/notifications"
     assert post["type"] == "application/json"
@@ -75,7 +75,7 @@ def test_a_killed_qemu_is_reported_once(it, host):
 def test_a_crashed_qemu_is_reported(it, host, number):
     os.kill(host.qemu_pid("vm"), number)
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_FAILED"]
 
 
@@ -87,7 +87,7 @@ def test_the_same_guest_twice_in_a_row(it, host):
         wait_until(lambda: is_down(host), 60, "libvirt to notice")
         host.virsh("start", "vm")
         it.wait_log("watching QEMU", count=count + 1)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_FAILED"] * 3
     times = [post["body"]["notification"]["generated_time"] for post in it.posts()]
     assert times == sorted(set(times))
@@ -103,7 +103,7 @@ def test_many_guests_at_once(it, host):
     for name in uuids:
         os.kill(host.qemu_pid(name), signal.SIGKILL)
     it.wait_posts(5)
-    settle()
+    settle(it)
     for uuid in uuids.values():
         assert it.events(uuid) == ["STOPPED_FAILED"]
     assert it.events(it.uuid) == []
@@ -112,7 +112,7 @@ def test_many_guests_at_once(it, host):
 def test_virsh_destroy_is_no_failure(it, host):
     host.virsh("destroy", "vm")
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_DESTROYED"]
 
 
@@ -121,7 +121,7 @@ def test_destroying_a_stuck_qemu_is_no_failure(it, host):
     os.kill(host.qemu_pid("vm"), signal.SIGSTOP)
     host.run(["virsh", "destroy", "vm"])
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_DESTROYED"]
 
 
@@ -129,7 +129,7 @@ def test_destroying_a_stuck_qemu_is_no_failure(it, host):
 def test_sigterm_to_qemu_follows_libvirts_word(it, host):
     os.kill(host.qemu_pid("vm"), signal.SIGTERM)
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_SHUTDOWN"]
 
 
@@ -138,7 +138,7 @@ def test_a_guest_that_powers_off_is_no_failure(it, host):
     # QEMU may exit before it has answered.
     host.virsh("qemu-monitor-command", "vm", "--hmp", "o /h 0x604 0x2000", check=False)
     wait_until(it.life, 60, "the report")
-    settle()
+    settle(it)
     assert it.life() == ["STOPPED_SHUTDOWN"]
 
 
@@ -146,7 +146,7 @@ def test_a_guest_that_powers_off_is_no_failure(it, host):
 def test_a_reset_is_reported_as_reboot_only(it, host):
     host.virsh("reset", "vm")
     it.wait_posts(1)
-    settle()
+    settle(it)
     # libvirt may have more than one event for a "virsh reset".
     assert {post["body"]["notification"]["payload"]["event"] for post in it.posts()} == {"REBOOT"}
     host.kill_guest("vm")
@@ -160,7 +160,7 @@ def test_pause_and_save_are_not_reported(it, host):
     host.virsh("managedsave", "vm")
     host.virsh("start", "vm")
     it.wait_log("watching QEMU", count=2)
-    settle()
+    settle(it)
     assert it.events() == []
     host.kill_guest("vm")
     it.wait_posts(1)
@@ -170,7 +170,7 @@ def test_pause_and_save_are_not_reported(it, host):
 def test_a_panic_is_one_report(it, host):
     host.virsh("qemu-monitor-command", "vm", "--hmp", "o /b 0x505 1")
     wait_until(it.life, 60, "the report")
-    settle(2)
+    settle(it, 2)
     assert it.life() == ["STOPPED_CRASHED"]
 
 
@@ -181,7 +181,7 @@ def test_a_panic_that_is_kept_is_reported(it, host):
     it.wait_log("watching QEMU", count=2)
     host.virsh("qemu-monitor-command", "kept", "--hmp", "o /b 0x505 1")
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events(uuid) == ["CRASHED_PANICKED"]
 
 
@@ -194,7 +194,7 @@ def test_a_transient_guest(it, host):
     it.wait_log("watching QEMU", count=2)
     host.kill_guest("passing")
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events(uuid) == ["STOPPED_FAILED"]
     # Nothing of it is kept, and the next one of that name and uuid is as good as new.
     it.wait_log(f"{uuid} (passing): nothing is left to watch")
@@ -203,7 +203,7 @@ def test_a_transient_guest(it, host):
     it.wait_log("watching QEMU", count=3)
     host.kill_guest("passing")
     it.wait_posts(2)
-    settle()
+    settle(it)
     assert it.events(uuid) == ["STOPPED_FAILED"] * 2
     it.wait_log(f"{uuid} (passing): nothing is left to watch", count=2)
     assert it.log().count(f"{uuid} (passing): nothing is left to watch") == 2
@@ -214,7 +214,7 @@ def test_a_transient_guest(it, host):
     wait_attached(host)
     host.kill_guest("vm")
     it.wait_posts(3)
-    settle()
+    settle(it)
     assert it.events(it.uuid) == ["STOPPED_FAILED"]
     assert it.events(uuid) == ["STOPPED_FAILED"] * 2
 
@@ -230,7 +230,7 @@ def test_a_report_that_the_disk_refuses_is_not_forgotten(it, host):
     host.kill_guest("vm")
     it.wait_log("is kept in memory and the write is retried")
     wait_until(lambda: is_down(host), 60, "libvirt to notice")
-    settle()
+    settle(it)
     assert (it.state / "running.json").read_bytes() == memory
     it.monitor.kill()
     aside.rename(spool)
@@ -238,7 +238,7 @@ def test_a_report_that_the_disk_refuses_is_not_forgotten(it, host):
     it.start_api()
     it.start_monitor()
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_FAILED"]
     wait_until(lambda: it.uuid not in (it.state / "running.json").read_text(encoding="utf-8"), 60,
                "the memory to follow")
@@ -260,7 +260,7 @@ def test_libvirtd_restarted_between_deaths(it, host):
     wait_attached(host)
     host.kill_guest("vm")
     it.wait_posts(2)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_FAILED"] * 2
 
 
@@ -272,7 +272,7 @@ def test_a_death_while_libvirtd_is_stopped(it, host):
     it.wait_posts(1)
     host.libvirtd_process = host.libvirtd()
     it.wait_log("connected to libvirt at", count=2)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_FAILED"]
 
 
@@ -285,7 +285,7 @@ def test_an_order_while_libvirtd_is_stopped(it, host):
     host.libvirtd_process = host.libvirtd()
     it.wait_log("connected to libvirt at", count=2)
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_SHUTDOWN"]
 
 
@@ -298,7 +298,7 @@ def test_a_death_while_libvirtd_is_stuck(it, host):
     it.wait_log("is libvirtd stuck?", timeout=60)
     host.libvirtd_process.signal(signal.SIGCONT)
     it.wait_log("connected to libvirt at", count=2, timeout=60)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_FAILED"]
     host.virsh("start", "vm")
     it.wait_log("watching QEMU", count=2)
@@ -328,7 +328,7 @@ def test_a_death_while_the_monitor_is_dead(it, host):
     wait_until(lambda: is_down(host), 60, "libvirt to notice")
     it.start_monitor()
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_FAILED"]
     posted = it.posts()[0]["body"]["notification"]
     assert posted["payload"]["started_at"] < last_watched < posted["generated_time"]
@@ -336,7 +336,7 @@ def test_a_death_while_the_monitor_is_dead(it, host):
                60, "the end of the report to be saved")
     it.monitor.kill()
     it.start_monitor()
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_FAILED"]
 
 
@@ -364,7 +364,7 @@ def test_a_panic_that_is_kept_while_the_monitor_is_dead(it, host):
     wait_until(lambda: is_down(host, "kept"), 60, "libvirt to notice")
     it.start_monitor()
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events(uuid) == ["CRASHED_PANICKED"]
 
 
@@ -376,7 +376,7 @@ def test_a_death_while_monitor_and_libvirtd_are_dead(it, host):
     host.libvirtd_process = host.libvirtd()
     it.start_monitor()
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_FAILED"]
 
 
@@ -386,7 +386,7 @@ def test_an_order_while_the_monitor_is_dead(it, host):
     host.virsh("destroy", "vm")
     it.start_monitor()
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_DESTROYED"]
 
 
@@ -405,7 +405,7 @@ def test_libvirtd_forgot_the_reason(it, host, order, event):
     assert "unknown" in host.virsh("domstate", "vm", "--reason")
     it.start_monitor()
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert it.events() == [event]
 
 
@@ -417,7 +417,7 @@ def test_nobody_knows_the_reason(it, host):
     host.libvirtd_process = host.libvirtd()
     it.start_monitor()
     it.wait_log("neither libvirt nor its log")
-    settle()
+    settle(it)
     assert it.events() == []
 
 
@@ -428,7 +428,7 @@ def test_started_anew_while_the_monitor_was_dead(it, host):
     host.virsh("start", "vm")
     it.start_monitor()
     it.wait_log("was restarted while")
-    settle()
+    settle(it)
     assert it.events() == []
     host.kill_guest("vm")
     it.wait_posts(1)
@@ -439,7 +439,7 @@ def test_started_anew_while_the_monitor_was_dead(it, host):
 @pytest.mark.parametrize("autostart, events", [(True, ["STOPPED_FAILED"]), (False, [])])
 def test_the_first_start_of_all(host, autostart, events):
     """Without a memory, only a crashed domain that is to run with the host is reported."""
-    host.libvirtd()
+    host.libvirtd_process = host.libvirtd()
     uuid = guest.new_uuid()
     host.start_guest(guest.firmware("vm", uuid=uuid))
     host.start_guest(guest.firmware("ordered"))
@@ -454,7 +454,7 @@ def test_the_first_start_of_all(host, autostart, events):
         it.start_monitor()
         if events:
             it.wait_posts(1)
-        settle()
+        settle(it)
         assert it.events() == events
 
 
@@ -470,7 +470,7 @@ def test_what_ran_before_a_boot_is_reported_once(it, host):
     it.start_monitor()
     it.wait_posts(1)
     wait_until(lambda: "another" not in memory.read_text(encoding="utf-8"), 60, "the new state")
-    settle()
+    settle(it)
     assert it.events() == ["HOST_BOOTED"]
     payload = it.posts()[0]["body"]["notification"]["payload"]
     assert payload["started_at"][:19] == json.loads(text)["domains"][0]["since"][:19]
@@ -492,11 +492,11 @@ def test_deaths_while_the_api_is_down(it, host):
     it.monitor.kill()
     host.kill_guest("vm2")
     it.start_monitor()
-    settle(3)
+    settle(it, 3)
     assert it.posts() == []
     it.start_api()
     it.wait_posts(4, timeout=60)
-    settle()
+    settle(it)
     for uuid in uuids:
         assert it.events(uuid) == ["STOPPED_FAILED"]
     wait_until(lambda: not it.spooled(), 60, "the spool to be empty")
@@ -512,7 +512,7 @@ def test_a_late_report_of_a_guest_that_runs_again_is_not_posted(it, host):
     it.wait_log("watching QEMU", count=2)
     it.start_api()
     it.wait_log("is out of date and is not sent", timeout=60)
-    settle()
+    settle(it)
     assert it.events() == []
 
 
@@ -520,7 +520,7 @@ def test_a_conflict_is_posted_anew_while_it_is_down(it, host):
     it.mode("409 409 202")
     host.kill_guest("vm")
     posts = it.wait_posts(3)
-    settle()
+    settle(it)
     assert it.events() == ["STOPPED_FAILED"] * 3
     times = [post["body"]["notification"]["generated_time"] for post in posts]
     assert times == sorted(set(times))
@@ -547,9 +547,9 @@ def test_a_conflict_is_not_posted_anew_once_it_runs(it, host):
     wait_until(lambda: is_down(host), 60, "libvirt to notice")
     host.virsh("start", "vm")
     it.wait_log("watching QEMU", count=2)
-    settle(2)
+    settle(it, 2)
     count = len(it.posts())
-    settle(2)
+    settle(it, 2)
     assert len(it.posts()) == count
     assert not it.spooled()
 
@@ -565,7 +565,7 @@ def test_the_monitor_is_killed_around_a_death(it, host, delay_ms):
     wait_until(lambda: is_down(host), 60, "libvirt to notice")
     it.start_monitor()
     it.wait_posts(1)
-    settle()
+    settle(it)
     assert set(it.events()) == {"STOPPED_FAILED"}
     assert len(it.posts()) <= 2  # a second one if the first was sent, but not yet remembered
     wait_until(lambda: not it.spooled(), 60, "the spool to be empty")
@@ -579,7 +579,7 @@ def test_a_qemu_that_libvirt_has_lost_is_no_failure(it, host):
         host.run(["rm", "-f", path])
     host.libvirtd_process = host.libvirtd()
     it.wait_log("is still watched")
-    settle()
+    settle(it)
     assert it.events() == []
     host.kill_guest("vm")
     it.wait_posts(1)

@@ -100,7 +100,7 @@ def test_what_is_still_true_after_a_maintenance_is_posted_then(it):
     it.start_api("maintenance")
     it.start_monitor()
     it.wait_posts(8)
-    time.sleep(1)
+    it.wait_idle(1)
     assert (len(it.posts()), len(it.spooled())) == (8, 4)
     assert it.log().count("is deferred") == 4 and " WARNING " not in it.log()
     it.mode("202")

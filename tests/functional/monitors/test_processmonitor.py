@@ -146,7 +146,7 @@ def test_one_that_stays_dead_is_reported_once_and_its_return_too(place):
                             "payload": {"event": "STOPPED", "process_name": place.name}}
     assert len(place.runs("restart")) == 2  # the first, and one retry
     place.it.wait_log("it ended with status 5: no such unit")
-    time.sleep(2.5)  # some checks later
+    place.it.wait_idle(2.5)  # some checks later
     assert len(place.runs("restart")) == 2 and place.it.events() == ["STOPPED"]
     os.spawnl(os.P_WAIT, place.dir / "bin" / "start", "start")
     place.it.wait_posts(2)
@@ -201,7 +201,7 @@ def test_what_was_never_there_is_said_and_no_death(place):
                       "restart_command": place.script("restart")})
     place.it.start_monitor()
     place.it.wait_log("there is no such process yet")
-    time.sleep(2.5)
+    place.it.wait_idle(2.5)
     assert place.it.log().count("there is no such process yet") == 1
     assert place.runs("restart") == [] and place.it.events() == []
     os.spawnl(os.P_WAIT, place.starter("later"), "later")  # from now on it is watched

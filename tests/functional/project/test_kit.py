@@ -9,10 +9,20 @@ import textwrap
 
 import pytest
 
-from kit.host import ROOT, Host, KitError, began, wait_until
+from kit.host import ROOT, Host, KitError, began, start, wait_idle, wait_until
 from kit.kvm import guest
 
 pytestmark = pytest.mark.plain_build
+
+
+def test_the_time_in_which_a_program_works_is_not_idle_time(tmp_path):
+    process = start("busy", ["bash", "-c", "while ((SECONDS < 2)); do :; done; echo late;"
+                             " exec sleep 1000"], tmp_path / "log")
+    try:
+        wait_idle(0.3, process)
+        assert "late" in process.log.read_text()
+    finally:
+        process.kill()
 
 
 def test_a_host_is_private(host):

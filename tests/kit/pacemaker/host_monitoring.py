@@ -13,7 +13,7 @@ import json
 import re
 import shutil
 
-from kit.host import ROOT, KitError, wait_until, whole_lines
+from kit.host import ROOT, KitError, wait_idle, wait_until, whole_lines
 from kit.pacemaker.cluster import NETWORK, USER, USER_ID, Cluster
 from kit.services import program, write_config
 
@@ -117,6 +117,10 @@ class HostMonitoring:
         self.monitors[name] = host.spawn(self._argv(), name=f"hostmonitor-{name}")
         if wait:
             self.wait_log(name, "are watched", count + 1)
+
+    def wait_idle(self, seconds):
+        """Gives the monitors time for what must not happen; see kit.host.wait_idle()."""
+        wait_idle(seconds, *self.monitors.values())
 
     def replace_monitors(self, build):
         """Stops the monitors, and starts those of a build."""

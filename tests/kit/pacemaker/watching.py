@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the tests of the host monitor on a real cluster share."""
-import time
-
 import pytest
 
 from kit.machines.debian import Debian
@@ -27,5 +25,5 @@ def fencings(it):
 
 def stays(it, *wanted):
     """No more reports come, although all monitors had their turn."""
-    time.sleep(QUIET_S)
+    it.wait_idle(QUIET_S)
     assert it.reports() == list(wanted)

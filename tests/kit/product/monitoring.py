@@ -12,7 +12,7 @@ import json
 import pathlib
 import sys
 
-from kit.host import ROOT, start, wait_until, whole_lines
+from kit.host import ROOT, start, wait_idle, wait_until, whole_lines
 from kit.services import Services
 
 FAKE = ROOT / "tests" / "fakes" / "masakari_api.py"
@@ -93,6 +93,10 @@ class Monitoring:
     def wait_log(self, text, timeout=60, count=1):
         """Waits until the log has a text."""
         wait_until(lambda: self.log().count(text) >= count, timeout, f"'{text}' in the log")
+
+    def wait_idle(self, seconds, *others):
+        """Gives the monitor and the API time for what must not happen; see kit.host.wait_idle()."""
+        wait_idle(seconds, *self.services.started, *others)
 
     def posts(self):
         """All POSTs so far."""

@@ -16,7 +16,7 @@ from kit.product.recovery_site import HOST_GONE
 from kit.services import Services
 from kit.upgrades.released import FOURTH
 from kit.upgrades.upgrade import DEAD, Upgrade, check_recovered, expire_leases, fail
-from kit.upgrades.upgrade_states import QUIET_S, run, wait_state
+from kit.upgrades.upgrade_states import run, wait_state
 
 HOSTS = ("cmp1", "cmp2", "cmp3")
 
@@ -148,7 +148,8 @@ def check_silent_host(site: Upgrade) -> None:
     assert described(services, DEAD)["unreported"]
 
     def stays() -> None:
-        time.sleep(services.options["host_failure"]["heartbeat_age"] + 2 * QUIET_S)
+        time.sleep(services.options["host_failure"]["heartbeat_age"])
+        services.wait_for_turns()
         assert described(services, DEAD)["state"] == "fencing" and not nova.orders
 
     old = site.engine(build=site.release)

@@ -11,7 +11,6 @@ it. The checks read only what Nova, libvirt and the commands show, never a table
 import json
 import pathlib
 import subprocess
-import time
 from typing import Any
 
 from kit.host import BUILD, wait_until
@@ -29,8 +28,6 @@ STATES = ("in_service", "suspect", "fencing", "evacuating", "down", "returning",
           "maintenance")
 WAITS = ("host_stopping", "storage_failed", "waiting", "recovering")
 NOVA_HOSTS = (*STATES, *WAITS, "retried", "big")
-# What the new engine does wrongly at its start, it has done by then.
-QUIET_S = 4
 
 
 def run(services: Services, name: str, *words: str,
@@ -187,7 +184,7 @@ def check_every_state(site: Upgrade) -> None:
             hurry(services, retried)
         runs_on("retried", "retried")
         site.end(retried, ("finished",))
-        time.sleep(QUIET_S)
+        services.wait_for_turns()
         before["recovering"] = before["retried"] = ("in_service", {})
         check_kept(before, shown(services))
         assert {uuid for _, uuid in nova.orders[n_orders:]} <= {guests["recovering"],
@@ -339,7 +336,7 @@ def check_every_state_on_kvm(site: ReleasedKvmHosts) -> None:
         {uuids["stopping"]: "host_stopping"}, {uuids["storage"]: "storage_failed"})
 
     site.engine()
-    time.sleep(QUIET_S)
+    services.wait_for_turns()
     del before["fencing"]  # it passes the gates again, and the pause holds it
     check_kept(before, shown(services))
     assert [site.where(name) for name in ("suspect", "fencing", "evacuating", "storage")] == [
