@@ -7,7 +7,7 @@ external_lb_vip_address: 10.99.0.100
 internal_lb_vip_address: 10.99.0.100
 masakari_service_proto: https
 openstack_service_backend_ssl: true
-management_address: "{{ hostvars[inventory_hostname]['address'] }}"
+management_address: "{{ address }}"
 openstack_service_bind_address: "{{ management_address }}"
 openstack_db_setup_python_interpreter: /usr/bin/python3
 openstack_service_setup_host_python_interpreter: /usr/bin/python3
