@@ -199,8 +199,9 @@ test_lines(void)
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
         MskExecLine line = msk_exec_line_parse(rows[i].line, strlen(rows[i].line));
+        g_autofree char *shown = g_strescape(rows[i].line, NULL);
 
-        g_test_message("%s", rows[i].line);
+        g_test_message("%s", shown);
         g_assert_cmpfloat_with_epsilon(line.progress,
                                        rows[i].percent < 0 ? -1.0 : rows[i].percent / 100.0, 1e-9);
         g_assert_cmpstr(line.text, ==, rows[i].text);

@@ -88,7 +88,9 @@ test_messages(void)
     g_assert_cmpstr(host, ==, "h3");
     g_assert_cmpint(told, ==, MSK_REPORTED_UNREACHABLE);
     for (size_t i = 0; i < G_N_ELEMENTS(wrong); i++) {
-        g_test_message("%s", wrong[i]);
+        g_autofree char *shown = g_strescape(wrong[i], NULL);
+
+        g_test_message("%s", shown);
         g_assert_false(msk_host_message_read(wrong[i], &host, &told));
     }
 }

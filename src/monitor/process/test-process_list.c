@@ -83,8 +83,9 @@ test_refused(void)
 {
     for (size_t i = 0; i < G_N_ELEMENTS(refused); i++) {
         g_autoptr(GError) error = NULL;
+        g_autofree char *shown = g_strescape(refused[i].text, NULL);
 
-        g_test_message("%s", refused[i].text);
+        g_test_message("%s", shown);
         g_assert_null(parse(refused[i].text, strlen(refused[i].text), &error));
         g_assert_error(error, MSK_ERROR, MSK_ERROR_INVALID);
         g_test_message("%s", error->message);
