@@ -57,6 +57,11 @@ def test_two_hosts_may_share_only_a_device_that_tells_them_apart(first, second, 
     assert bool(INVENTORY["shared_devices"](INVENTORY["fixed_devices"](devices))) == is_shared
 
 
+def test_a_bmc_that_gets_its_address_from_pacemaker_is_not_shared():
+    devices = dict.fromkeys("ab", {**IPMI, "ipport": 623, "pcmk_host_map": "a:bmc1;b:bmc2"})
+    assert INVENTORY["shared_devices"](INVENTORY["fixed_devices"](devices)) == []
+
+
 @pytest.mark.parametrize("value, is_undefined", [
     ("{{ secret }}", True), ("{{bmcs[inventory_hostname]}}.example.org", True),
     ("{short}-bmc", False), ("p{{4$$}}", False), (623, False)])

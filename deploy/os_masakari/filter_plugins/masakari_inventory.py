@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 # The options that tell one device from another.
-ADDRESS = ("ip", "ipaddr", "ipport")
+ADDRESS = ("ip", "ipaddr")
 SELECTORS = ("plug", "port", "target", "systems_uri", "uuid")
-IDENTITY = (*ADDRESS, "switch", *SELECTORS)
+IDENTITY = (*ADDRESS, "ipport", "switch", *SELECTORS)
 # Agents that switch the machine at their address. A DRAC and a Moonshot can be a chassis.
 BMC_AGENT = re.compile("fence_(amt|idrac|ilo(?!_moonshot)|imm|ipmi|redfish|rs[ab])")
 
@@ -28,9 +28,10 @@ def shared_devices(devices: Mapping[str, Any]) -> list[str]:
 
 def fixed_devices(devices: Mapping[str, Any]) -> dict[str, Any]:
     """Those that always switch the same machine. Pacemaker gives the others the name of the host
-    as their plug, so hosts may share them."""
+    as their plug or address, so hosts may share their options."""
     return {name: device for name, device in devices.items()
-            if BMC_AGENT.match(str(device["agent"])) or any(key in device for key in SELECTORS)}
+            if any(key in device for key in ADDRESS)
+            and (BMC_AGENT.match(str(device["agent"])) or any(key in device for key in SELECTORS))}
 
 
 def undefined_options(devices: Mapping[str, Any]) -> list[str]:
