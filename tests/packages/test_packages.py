@@ -287,6 +287,7 @@ systemctl start mariadb
 mariadb -e "CREATE DATABASE masakari;
             GRANT ALL ON masakari.* TO masakari@'%' IDENTIFIED BY 'secret'"
 """
+UPGRADED_FROM = {"0.3.0": released.THIRD, "0.4.0": released.FOURTH, "0.5.0": released.FIFTH}
 
 
 def running_versions(machine):
@@ -297,13 +298,13 @@ def running_versions(machine):
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("old, commit", [("0.3.0", released.THIRD), ("0.4.0", released.FOURTH)],
-                         ids=["0.3.0", "0.4.0"])
-def test_two_control_hosts_are_upgraded_while_notifications_arrive(debs, old, commit, tmp_path):
-    """From 0.4.0, an old and a new host work side by side. From 0.3.0, the first host waits,
-    because the engine of the second still holds a lease. The second one converts the database, and
-    then the first one starts its new programs by itself."""
+@pytest.mark.parametrize("old", UPGRADED_FROM)
+def test_two_control_hosts_are_upgraded_while_notifications_arrive(debs, old, tmp_path):
+    """From 0.4.0 or later, an old and a new host work side by side. From 0.3.0, the first host
+    waits, because the engine of the second still holds a lease. The second one converts the
+    database, and then the first one starts its new programs by itself."""
     release, packages = debs
+    commit = UPGRADED_FROM[old]
     upgrade = f"cd {packages}; apt-get install -y ./*-c-common_* ./*-api_* ./*-engine_*"
     new, has_to_wait = release_version(), commit in released.CONVERTED
     programs = released.build(commit)
