@@ -45,14 +45,18 @@ def switched(chain, since):
 
 
 def watch(chain, instance, since, seconds):
-    """No BMC switches and the instance is not evacuated, from `since` until so long from now."""
-    end = time.monotonic() + seconds
-    while True:
+    """No BMC switches and the instance is not evacuated, from `since` until so long from now, and
+    in the engine's turns after that."""
+    def check_untouched():
         assert switched(chain, since) == {}
         assert (instance.id, "evacuate") not in chain.timeline.first_seen
-        if time.monotonic() > end:
-            return
+
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        check_untouched()
         time.sleep(0.5)
+    chain.masakari.wait_for_turns()
+    check_untouched()
 
 
 @contextlib.contextmanager
@@ -191,7 +195,6 @@ def test_nothing_is_fenced_during_or_after_an_outage(fencing, outage):
         chain.wait_armed()
         chain.wait_in_service(*HOSTS)
         instance.wait_running()
-        chain.masakari.wait_for_turns()
         watch(chain, instance, began, 0)
         assert (instance.record.host, instance.disk.writer()) == ("cmp3", writer)
         chain.engine.must_live()
