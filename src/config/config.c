@@ -383,6 +383,7 @@ msk_config_load(MskConfigSchema *schema, const MskConfigSources *sources, GError
     /* This also sorts and freezes the schema. */
     const MskOption *const *options = msk_config_schema_options(schema, &n_options);
 
+    msk_config_mask_indented_secrets(files, options, n_options, notices);
     config = new_config(schema->options, schema->index);
     states = g_new0(State, n_options);
     loader = (Loader){

@@ -13,6 +13,8 @@ typedef struct {
     GHashTable *sections; /* every group */
     GHashTable *warned;   /* "path group" of the sections already warned about */
     GPtrArray *notices;
+    const char *path;               /* (nullable) of the entry before this one */
+    const MskConfigEntry *previous; /* (nullable) that entry */
 } Reader;
 
 /* Normalizes @name for comparison, because operators write process-all-instances or Debug. */
@@ -37,6 +39,19 @@ is_nearer(const char *given, const char *known, size_t *nearest)
     }
     *nearest = found;
     return true;
+}
+
+/* Whether @name is that of a secret option in any section, or a misspelling of it. */
+static bool
+names_secret(const Reader *self, const char *name)
+{
+    for (size_t i = 0; i < self->n_options; i++) {
+        if (self->options[i]->secret &&
+            is_nearer(name, self->options[i]->name, &(size_t){SIZE_MAX})) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void
@@ -77,8 +92,17 @@ warn_unknown_option(Reader *self, const char *path, const MskConfigEntry *entry)
             }
         }
     }
+    /* A secret that was broken into two lines makes a name of its own rest. */
+    if (*hint == '\0' && self->path == path && g_str_equal(self->previous->group, entry->group) &&
+        names_secret(self, self->previous->key)) {
+        g_ptr_array_add(self->notices,
+                        g_strdup_printf("%s:%u: this line sets an unknown option and is ignored; "
+                                        "if it is the rest of [%s] %s, join the two lines",
+                                        path, entry->line, entry->group, self->previous->key));
+        return;
+    }
     /* If the line lacks its '=', the words after the first may be the start of a password. */
-    size_t shown = *hint != '\0' ? strlen(entry->key) : strcspn(entry->key, " \t");
+    size_t shown = nearest == 0 ? strlen(entry->key) : strcspn(entry->key, " \t");
 
     g_ptr_array_add(self->notices,
                     g_strdup_printf("%s:%u: [%s] %.*s%s is an unknown option and is ignored%s",
@@ -104,6 +128,8 @@ check_entry(const char *path, const MskConfigEntry *entry, void *data)
                 "comment to its own line, or quote the value if this is intended",
                 path, entry->comment_line, entry->group, entry->key));
     }
+    self->path = path;
+    self->previous = entry;
 }
 
 static void
@@ -138,6 +164,40 @@ msk_config_find_mistakes(const MskConfigFiles *files, const MskOption *const *op
         }
     }
     msk_config_files_each(files, check_entry, &reader);
+}
+
+/* ---- secrets on indented lines ----------------------------------------------------------- */
+
+static void
+mask_entry(const char *path, MskConfigEntry *entry, void *data)
+{
+    const Reader *self = data;
+    g_auto(GStrv) lines = g_strsplit(entry->value, "\n", -1);
+
+    for (unsigned i = 1; lines[0] != NULL && lines[i] != NULL; i++) {
+        size_t length = strcspn(lines[i], "=: \t");
+        g_autofree char *name = g_strndup(lines[i], length);
+
+        if (lines[i][length] != '\0' && names_secret(self, name)) {
+            g_free(lines[i]);
+            lines[i] = g_strconcat(name, " = ***", NULL);
+            g_ptr_array_add(self->notices,
+                            g_strdup_printf("%s:%u: %s is not set here, because an indented line "
+                                            "continues the value above it; remove the indentation",
+                                            path, entry->line + i, name));
+        }
+    }
+    g_free(entry->value);
+    entry->value = g_strjoinv("\n", lines);
+}
+
+void
+msk_config_mask_indented_secrets(MskConfigFiles *files, const MskOption *const *options,
+                                 size_t n_options, GPtrArray *notices)
+{
+    Reader reader = {.options = options, .n_options = n_options, .notices = notices};
+
+    msk_config_files_edit(files, mask_entry, &reader);
 }
 
 /* ---- near misses of a safety switch ------------------------------------------------------ */

@@ -275,3 +275,15 @@ msk_config_files_each(const MskConfigFiles *files, MskConfigVisitEntry visit, vo
         }
     }
 }
+
+void
+msk_config_files_edit(MskConfigFiles *files, MskConfigEditEntry edit, void *data)
+{
+    for (unsigned i = 0; i < files->files->len; i++) {
+        const File *file = g_ptr_array_index(files->files, i);
+
+        for (unsigned j = 0; j < file->entries->len; j++) {
+            edit(file->path, g_ptr_array_index(file->entries, j), data);
+        }
+    }
+}

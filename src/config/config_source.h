@@ -52,3 +52,8 @@ typedef void (*MskConfigVisitEntry)(const char *path, const MskConfigEntry *entr
 /** msk_config_files_each: calls @visit for every assignment, in the order in which they are read.
  */
 void msk_config_files_each(const MskConfigFiles *files, MskConfigVisitEntry visit, void *data);
+
+typedef void (*MskConfigEditEntry)(const char *path, MskConfigEntry *entry, void *data);
+
+/** msk_config_files_edit: as msk_config_files_each, but @edit may replace the value. */
+void msk_config_files_edit(MskConfigFiles *files, MskConfigEditEntry edit, void *data);

@@ -8,7 +8,7 @@ static const char *const old_names[] = {"DEFAULT.log-dir", "past.limit", NULL};
 static const MskOption options[] = {
     {.group = "DEFAULT", .name = "debug"},
     {.group = "DEFAULT", .name = "log_dir", .deprecated = old_names},
-    {.group = "database", .name = "connection"},
+    {.group = "database", .name = "connection", .secret = true},
     {.group = "instance_failure", .name = "process_all_instances"},
     {.group = "libvirt", .name = "connection_uri"},
 };
@@ -41,6 +41,19 @@ static const struct {
     {"database", "connection = x\n  # y", "if this is intended"},
     {"database", "connection = \"x # y\"", NULL},
     {"database", "connection = #x;y#z", NULL},
+    {"instance_failure", "process all instances = 1",
+     "process all instances is an unknown option and is ignored; did you mean [instance_failure] "
+     "process_all_instances?"},
+    {"database", "connection x==",
+     "connection ... is an unknown option and is ignored; did you mean [database] connection?"},
+    {"database", "connection = mysql://user:\nsecret@db:3306",
+     ":3: this line sets an unknown option and is ignored; if it is the rest of [database] "
+     "connection, join the two lines"},
+    {"database", "connection = x\ndebug = 1", "did you mean [DEFAULT] debug?"},
+    {"DEFAULT", "log_dir = x\n y\n conection = z",
+     ":4: conection is not set here, because an indented line continues the value above it; remove "
+     "the indentation"},
+    {"DEFAULT", "log_dir = x\n connection", NULL},
 };
 
 static void
@@ -65,6 +78,7 @@ test_what_was_not_meant_is_told(void)
         g_assert_true(g_file_set_contents(path, text, -1, NULL));
         read = msk_config_files_read(files, NULL);
         g_assert_nonnull(read);
+        msk_config_mask_indented_secrets(read, known, G_N_ELEMENTS(known), notices);
         msk_config_find_mistakes(read, known, G_N_ELEMENTS(known), notices);
         g_assert_cmpuint(notices->len, ==, rows[i].notice != NULL);
         if (rows[i].notice != NULL) {

@@ -31,7 +31,10 @@ MISTAKES = {
     "misspelled": lambda name, value: f"{name[:2]}{name[3:]} = {value}",
     "capitals": lambda name, value: f"{name.upper()} = {value}",
     "no equals sign": lambda name, value: f"{name} {value}",
+    "padded, no equals sign": lambda name, value: f"{name} {MARKER}==",
     "indented": lambda name, value: f"  {name} = {value}",
+    "on the next line": lambda name, value: f"{name} =\n{MARKER}==",
+    "broken": lambda name, value: f"{name} = {value.replace(MARKER, chr(10) + MARKER, 1)}",
     "comment": lambda name, value: f"{name} = {value} # new",
     "twice": lambda name, value: f"{name} = {value}\n{name} = {value}",
     "other section": lambda name, value: f"[other]\n{name} = {value}",
@@ -100,6 +103,17 @@ def check_mistakes(secrets, name, *words):
 def test_mistakes_in_the_secrets_that_every_site_has():
     check_mistakes([("DEFAULT", "transport_url"), ("database", "connection")], "status", "doctor")
     check_mistakes([("DEFAULT", "os_privileged_user_password")], "engine", "--check")
+
+
+@pytest.mark.plain_build
+@pytest.mark.parametrize("name", ["os_privileged_user_password", "os_privileged_user_pasword"])
+def test_an_indented_password_below_a_value_that_errors_quote(name):
+    with ModelNova() as nova, Site(nova) as site:
+        site.services.options["DEFAULT"]["os_region_name"] = f"RegionOne\n {name} = {AWKWARD}"
+        said = run_status(site.services, "doctor")
+        text = said.stdout + said.stderr
+        assert "remove the indentation" in text and "in region RegionOne" in text, text
+        assert_hidden({"doctor": text})
 
 
 @pytest.mark.full
