@@ -126,6 +126,19 @@ is_public(const char *name)
     return false;
 }
 
+/* Returns: (transfer full) the value of a public option, without the login before an address, and
+ * without a second option that has slipped into its line. @name: canonical. */
+static char *
+public_part(const char *name, const char *value)
+{
+    size_t blank = strcspn(value, " ");
+    g_autofree char *first =
+        strchr(value + blank, '=') != NULL ? g_strndup(value, blank) : g_strdup(value);
+    const char *login_end = g_str_equal(name, "ip") ? strrchr(first, '@') : NULL;
+
+    return g_strdup(login_end != NULL ? login_end + 1 : first);
+}
+
 static bool G_GNUC_PRINTF(2, 3) refuse(GError **error, const char *format, ...)
 {
     va_list arguments;
@@ -425,7 +438,10 @@ list_options(const MskFenceDevice *self)
         *value++ = '\0';
         /* Agents drop the quotes around a value. */
         if (*g_strstrip(g_strdelimit(value, "\"", ' ')) != '\0') {
-            (void) g_hash_table_insert(options, canonical_name(*line), g_ascii_strdown(value, -1));
+            char *name = canonical_name(*line);
+            g_autofree char *shown = is_public(name) ? public_part(name, value) : g_strdup(value);
+
+            (void) g_hash_table_insert(options, name, g_ascii_strdown(shown, -1));
         }
     }
     return options;
@@ -548,9 +564,11 @@ msk_fence_device_name(const MskFenceDevice *self)
     for (const char *line = self->input; *line != '\0'; line = *end != '\0' ? end + 1 : end) {
         end = line + strcspn(line, "\n");
         if (g_str_has_prefix(line, "ip=") || g_str_has_prefix(line, "ipaddr=")) {
-            const char *address = strchr(line, '=') + 1;
+            const char *start = strchr(line, '=') + 1;
+            g_autofree char *value = g_strndup(start, (size_t) (end - start));
+            g_autofree char *address = public_part("ip", value);
 
-            return g_strdup_printf("%s %.*s", self->agent, (int) (end - address), address);
+            return g_strdup_printf("%s %s", self->agent, address);
         }
     }
     return g_strdup(self->agent);
@@ -632,10 +650,14 @@ mark_value(const char *text, const char *name, const char *value, bool *is_secre
 /* An agent quotes the whole line of an option that it does not know, such as a misspelled password.
  * Our own agent does not, and its output is a proof that has to stay whole. */
 static bool
-must_hide(const MskFenceDevice *device, const char *name)
+must_hide(const MskFenceDevice *device, const char *name, const char *value)
 {
-    return g_str_equal(device->agent, MSK_BLOCKLIST_AGENT) ? msk_fence_option_is_secret(name)
-                                                           : !is_public(name);
+    if (g_str_equal(device->agent, MSK_BLOCKLIST_AGENT)) {
+        return msk_fence_option_is_secret(name);
+    }
+    g_autofree char *shown = public_part(name, value);
+
+    return !is_public(name) || !g_str_equal(shown, value);
 }
 
 char *
@@ -653,7 +675,7 @@ msk_fence_plan_mask(const MskFenceDevice *device, const char *text, size_t lengt
         *value++ = '\0';
         g_autofree char *name = canonical_name(*option);
 
-        if (must_hide(device, name)) {
+        if (must_hide(device, name, value)) {
             mark_value(valid, name, value, is_secret);
         }
     }

@@ -179,6 +179,9 @@ test_unknown_values_are_secret(void)
         {"password = '\"geheim\"'", "-P geheim", "-P ***"},
         {"password = ge'heim", "-P 'ge'\"'\"'heim'", "-P '***'"},
         {"pwd = {short}-geheim", "h1-geheim", "***"},
+        {"ip = admin:geheim@bmc1", "no route to admin:geheim@bmc1", "no route to ***"},
+        {"login = admin password=geheim", "-U 'admin password=geheim'", "-U '***'"},
+        {"login = admin@example.org", "-U admin@example.org", "-U admin@example.org"},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
@@ -192,6 +195,24 @@ test_unknown_values_are_secret(void)
     }
 }
 
+static void
+test_an_address_shows_no_password(void)
+{
+    static const char *const values[] = {"admin:ge@heim@bmc1", "bmc1 password=ge@heim"};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(values); i++) {
+        g_autofree char *text = g_strconcat("[h1]\nagent = fence_a\nip = ", values[i], NULL);
+        g_autoptr(MskFencePlan) plan = plan_of(text, "h1", NULL);
+        g_autofree char *name = msk_fence_device_name(device(plan, 0));
+        g_autofree char *address = msk_fence_device_address(device(plan, 0));
+
+        g_test_message("%s", values[i]);
+        g_assert_cmpstr(name, ==, "fence_a bmc1");
+        g_assert_cmpstr(address, ==, "bmc1");
+        g_assert_nonnull(strstr(device(plan, 0)->input, values[i]));
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -202,5 +223,6 @@ main(int argc, char **argv)
     g_test_add_func("/fence_plan/mask", test_words_of_agents_are_masked);
     g_test_add_func("/fence_plan/line_ends", test_line_ends_and_blanks);
     g_test_add_func("/fence_plan/unknown_values_are_secret", test_unknown_values_are_secret);
+    g_test_add_func("/fence_plan/an_address_shows_no_password", test_an_address_shows_no_password);
     return g_test_run();
 }
