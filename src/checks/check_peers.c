@@ -26,18 +26,31 @@
 
 /* ---- database ---------------------------------------------------------------------------- */
 
+/* An outdated engine is no finding, because scripts run doctor after each host of an upgrade. */
 static void
 tell_of_engines(MskCheck *self, const GPtrArray *engines)
 {
+    g_auto(MskNames) outdated = {0};
     unsigned n = 0;
 
     for (unsigned i = 0; i < engines->len; i++) {
         const MskEngineRecord *engine = g_ptr_array_index(engines, i);
 
-        n += engine->stamp != 0 && engine->lease_left_ms > 0 ? 1 : 0;
+        if (engine->stamp == 0 || engine->lease_left_ms <= 0) {
+            continue;
+        }
+        n++;
+        if (engine->is_outdated) {
+            msk_names_add(&outdated, "%s", engine->host);
+        }
     }
     if (n == 0) {
         msk_found_no_engine(self->findings);
+    } else if (outdated.n > 0) {
+        msk_found_ok(self->findings, "engine",
+                     "%u run%s, but an earlier release still runs on %s; to finish the upgrade, "
+                     "install this release there and restart masakari-engine",
+                     n, n == 1 ? "s" : "", msk_names_text(&outdated));
     } else {
         msk_found_ok(self->findings, "engine", "%u run%s", n, n == 1 ? "s" : "");
     }

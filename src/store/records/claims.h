@@ -28,6 +28,7 @@ typedef struct {
     char *host;
     int64_t lease_left_ms; /* by the database's clock, for display; negative: expired */
     int64_t stamp;         /* changes with each renewal; 0: not registered */
+    bool is_outdated;      /* a registered engine is of an earlier release than this program */
 } MskEngineRecord;
 
 typedef struct {

@@ -4,6 +4,10 @@
 #include "store/records/claims.h"
 #include "store/records/record_clock.h"
 
+/* The format of the records that this release writes. Engines of 0.4.0 and 0.5.0 register with 4.
+ */
+#define RECORD_FORMAT 6
+
 static int64_t
 lease_until(int64_t now_us, int64_t lease_ms)
 {
@@ -62,9 +66,10 @@ register_work(MskDb *db, void *data, GError **error)
                    msk_db_run(
                        db,
                        "INSERT INTO masakari_c_engines (uuid, host, started_at, "
-                       "lease_until, engine_format, record_format) VALUES (?, ?, ?, ?, 3, 4)",
+                       "lease_until, engine_format, record_format) VALUES (?, ?, ?, ?, 3, ?)",
                        MSK_DB_ARGS(MSK_DB_T(engine->uuid), MSK_DB_T(engine->host), MSK_DB_I(now_us),
-                                   MSK_DB_I(lease_until(now_us, engine->lease_ms))),
+                                   MSK_DB_I(lease_until(now_us, engine->lease_ms)),
+                                   MSK_DB_I(RECORD_FORMAT)),
                        NULL, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
@@ -135,8 +140,8 @@ list_work(MskDb *db, void *data, GError **error)
     }
     g_autoptr(MskDbStatement) row = msk_db_query(
         db,
-        "SELECT uuid, host, lease_until FROM masakari_c_engines UNION "
-        "SELECT DISTINCT c.engine_uuid, '', 0 FROM masakari_c_claims c WHERE c.state = 'active' "
+        "SELECT uuid, host, lease_until, record_format FROM masakari_c_engines UNION "
+        "SELECT DISTINCT c.engine_uuid, '', 0, 0 FROM masakari_c_claims c WHERE c.state = 'active' "
         "AND NOT EXISTS (SELECT 1 FROM masakari_c_engines e WHERE e.uuid = c.engine_uuid)",
         MSK_DB_NO_ARGS, error);
     int more = row != NULL ? msk_db_step(row, error) : -1;
@@ -147,6 +152,7 @@ list_work(MskDb *db, void *data, GError **error)
         record->uuid = msk_db_dup(row, 0);
         record->host = msk_db_dup(row, 1);
         record->stamp = msk_db_int(row, 2);
+        record->is_outdated = msk_db_int(row, 3) < RECORD_FORMAT;
         record->lease_left_ms = (record->stamp - now_us) / G_TIME_SPAN_MILLISECOND;
         g_ptr_array_add(records, record);
     }

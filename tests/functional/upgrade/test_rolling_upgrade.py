@@ -31,6 +31,21 @@ def test_a_host_that_the_old_engine_held_waits_for_the_network(release):
         rolling.check_held_host(site)
 
 
+@only(released.LATEST)
+def test_doctor_names_an_engine_that_was_not_restarted(release):
+    def said_of_engines():
+        printed = run(site.services, "masakari-status", "doctor", build=BUILD).stdout
+        return " ".join(printed.split()).partition("OK engine: ")[2]
+
+    with ModelNova() as nova, Upgrade(nova, release) as site:
+        old = site.engine(build=release)
+        site.services.db_sync()
+        site.engine()
+        assert said_of_engines().startswith("2 run, but an earlier release still runs on ")
+        old.stop()
+        assert said_of_engines().startswith("1 runs ")
+
+
 @pytest.mark.full
 @since(released.FIFTH)
 def test_an_old_engine_does_not_take_work_for_room_for_a_drain(release):
