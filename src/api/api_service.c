@@ -20,14 +20,13 @@
 typedef enum {
     PLACE_ROOT,
     PLACE_HEALTHCHECK,
-    PLACE_V1,
-    PLACE_MOUNT,
+    PLACE_API, /* below /v1, or below a mount */
 } Place;
 
 /* A request's target, taken apart. */
 typedef struct {
     Place place;
-    const MskApiMount *mount; /* of PLACE_MOUNT */
+    const MskApiMount *mount; /* (nullable) of PLACE_API; NULL below /v1 */
     char *path;               /* decoded; below MSK_API_V1 or the prefix of @mount */
     const char *query;        /* (nullable) (owned by the request) */
 } Target;
@@ -92,7 +91,7 @@ find_target(const MskHttpRequest *request, const MskApiMount *mounts, Target *re
         ret->mount = is_below(path, mount->prefix) ? mount : ret->mount;
     }
     if (ret->mount != NULL || is_below(path, MSK_API_V1)) {
-        ret->place = ret->mount != NULL ? PLACE_MOUNT : PLACE_V1;
+        ret->place = PLACE_API;
         ret->path = g_strdup(path + strlen(ret->mount != NULL ? ret->mount->prefix : MSK_API_V1));
         g_free(path);
     } else {
@@ -404,7 +403,7 @@ msk_api_handle(const MskHttpRequest *request, MskHttpResponse *response, void *d
         msk_api_health(&call);
     } else {
         if (strcmp(request->method, "OPTIONS") != 0) {
-            if (target.place == PLACE_V1) {
+            if (target.mount == NULL) {
                 serve_v1(&call);
             } else if (check_size(&call)) {
                 target.mount->serve(&call, target.mount->data);
