@@ -50,8 +50,8 @@ static const struct {
      ":3: this line sets an unknown option and is ignored; if it is the rest of [database] "
      "connection, join the two lines"},
     {"database", "connection = x\ndebug = 1", "did you mean [DEFAULT] debug?"},
-    {"DEFAULT", "log_dir = x\n y\n conection = z",
-     ":4: conection is not set here, because an indented line continues the value above it; remove "
+    {"DEFAULT", "log_dir = x\n y\n conneqtion = z",
+     ":4: conneqtion is not set here, because an indented line continues the value above it; remove "
      "the indentation"},
     {"DEFAULT", "log_dir = x\n connection", NULL},
 };

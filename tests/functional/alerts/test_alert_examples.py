@@ -106,7 +106,7 @@ def test_a_chat_gets_the_summary_as_code_through_a_proxy(tmp_path):
 
 @pytest.mark.parametrize("name, settings, said", [
     ("mail", {"server": "127.0.0.1"}, "set 'to' and 'from'"),
-    ("mail", {**ADDRESSES, "pasword": "secret"}, "the option 'pasword' is unknown"),
+    ("mail", {**ADDRESSES, "pazsword": "secret"}, "the option 'pazsword' is unknown"),
     ("mail", {**ADDRESSES, "passphrase": "secret"}, "the options are ca_file, from, password"),
     ("mail", {**ADDRESSES, "tls": "yes"}, "'tls' must be"),
     ("mail", {**ADDRESSES, "username": "me", "password": "secret"}, "in clear text"),

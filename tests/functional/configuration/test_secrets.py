@@ -106,7 +106,7 @@ def test_mistakes_in_the_secrets_that_every_site_has():
 
 
 @pytest.mark.plain_build
-@pytest.mark.parametrize("name", ["os_privileged_user_password", "os_privileged_user_pasword"])
+@pytest.mark.parametrize("name", ["os_privileged_user_password", "os_privileged_user_pazsword"])
 def test_an_indented_password_below_a_value_that_errors_quote(name):
     with ModelNova() as nova, Site(nova) as site:
         site.services.options["DEFAULT"]["os_region_name"] = f"RegionOne\n {name} = {AWKWARD}"
