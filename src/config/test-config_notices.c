@@ -51,8 +51,8 @@ static const struct {
      "connection, join the two lines"},
     {"database", "connection = x\ndebug = 1", "did you mean [DEFAULT] debug?"},
     {"DEFAULT", "log_dir = x\n y\n conneqtion = z",
-     ":4: conneqtion is not set here, because an indented line continues the value above it; remove "
-     "the indentation"},
+     ":4: conneqtion is not set here, because an indented line continues the value above it; "
+     "remove the indentation"},
     {"DEFAULT", "log_dir = x\n connection", NULL},
 };
 
