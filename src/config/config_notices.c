@@ -92,7 +92,7 @@ warn_unknown_option(Reader *self, const char *path, const MskConfigEntry *entry)
             }
         }
     }
-    /* A secret that was broken into two lines makes a name of its own rest. */
+    /* If a secret is broken into two lines, its second half is read as the name of an option. */
     if (*hint == '\0' && self->path == path && g_str_equal(self->previous->group, entry->group) &&
         names_secret(self, self->previous->key)) {
         g_ptr_array_add(self->notices,

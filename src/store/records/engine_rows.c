@@ -4,8 +4,7 @@
 #include "store/records/claims.h"
 #include "store/records/record_clock.h"
 
-/* The format of the records that this release writes. Engines of 0.4.0 and 0.5.0 register with 4.
- */
+/* Each release raises it. Engines of both 0.4.0 and 0.5.0 register with 4. */
 #define RECORD_FORMAT 6
 
 static int64_t
