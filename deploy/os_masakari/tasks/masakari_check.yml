@@ -183,10 +183,11 @@
     quiet: true
   vars:
     _masakari_in_pacemaker: "{{ dict(_masakari_fence_devices if masakari_cluster_mode in ['cluster', 'remote'] else []) }}"
+    # If the two lists were joined with +, ansible-core 2.19 would not name an undefined variable.
     _masakari_device_problems: >-
       {{
-        (_masakari_engine_devices if 'masakari-engine' in _masakari_here else {}) | masakari_undefined_options
-          + _masakari_in_pacemaker | masakari_undefined_options
+        [_masakari_engine_devices if 'masakari-engine' in _masakari_here else {}, _masakari_in_pacemaker]
+          | map('masakari_undefined_options') | flatten
           or _masakari_in_pacemaker | masakari_fixed_devices | masakari_shared_devices
       }}
   when: "'masakari-engine' in _masakari_here or inventory_hostname in _masakari_members and not _masakari_engine_fences"
