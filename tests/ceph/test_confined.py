@@ -64,4 +64,4 @@ def test_the_engine_can_run_the_agent():
                      + "".join(f"StandardInputText={key}={value}\n"
                                for key, value in options.items()))
         systemd.ctl("start", "agent")
-        assert f"{site.address('h2')}:0/32" in site.ceph.run("ceph", "osd", "dump")
+        assert site.ceph.blocks(site.address("h2"))

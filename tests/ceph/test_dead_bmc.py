@@ -41,7 +41,7 @@ def test_a_host_is_cut_off_with_its_bmc_dead_and_comes_back():
         chain, cluster = site.chain, site.chain.cluster
 
         def is_blocked():
-            return f"{cluster.address('cmp3')}:0/32" in site.ceph.run("ceph", "osd", "dump")
+            return site.ceph.blocks(cluster.address("cmp3"))
 
         add_second_level(site)
         guest = site.guest("cmp3", "a")

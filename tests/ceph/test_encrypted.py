@@ -68,6 +68,7 @@ def test_with_the_rules_it_comes_back_even_without_the_role_admin(chain):
             chain.power_cut("cmp2")
             try:
                 assert instance.wait_restarted(writer) != "cmp2"
+                chain.wait_state("cmp2", "down")  # the guest runs before its migration is done
                 assert chain.nova.evacuations(instance.id, "cmp2") == ["done"]
                 crash(instance)
             finally:

@@ -8,6 +8,7 @@ Its daemons run on a throw-away host and end with it. The manager has no modules
 normal; Nova needs it for `ceph df`.
 """
 import base64
+import json
 import os
 import pathlib
 import socket
@@ -100,6 +101,12 @@ class Ceph:
         """Runs a tool as the administrator, and returns its output."""
         return self._host.run(self._openstack.command(argv), env=self._env(),
                               timeout=LIMIT_S).stdout
+
+    def blocks(self, address: str) -> bool:
+        """Whether the blocklist has the whole address. The entry of a single client, which a broken
+        RBD lock leaves, looks alike: its random number stands in the place of the prefix length."""
+        ranges = json.loads(self.run("ceph", "osd", "dump", "-f", "json"))["range_blocklist"]
+        return f"cidr:{address}:0/32" in ranges
 
     def disk(self, pool: str, image: str) -> RbdWitness:
         """The image of a guest that runs witness.S."""
