@@ -66,6 +66,12 @@ class TimedNova(ModelNova):
     def _on(self, host: Host) -> list[Server]:
         return self.instances_on(host.name)
 
+    def _allocated_from_elsewhere(self, host: Host) -> list[Server]:
+        """Here only a migration gives an instance room on another host. Searching all instances
+        for each host would take longer than the command that is measured."""
+        moved = (self.servers[migration.server] for migration in self.migrations)
+        return [server for server in moved if host.name in server.allocated_on]
+
 
 class LargeCloud(contextlib.ExitStack):
     """Ready, with its API running and no engine, when the `with` block begins."""
