@@ -101,7 +101,10 @@ def test_a_migration_is_aborted_after_the_configured_time(chain):
                    "migrate_set_parameter zero-page-detection none")
         with pytest.raises(KitError, match="its migration was aborted after 5 s"):
             chain.masakari.manage("host", "drain", "cmp2")
-        assert live_migrations(chain, slow) == ["cancelled"]
+        slow.wait_action("live_migration_cancel")
+        # Nova says "cancelled" only if it polls libvirt in the moment in which the job has that
+        # state. If the job is gone by then, it says "failed".
+        assert live_migrations(chain, slow) in (["cancelled"], ["failed"])
         check_undisturbed(chain, slow, writer)
 
 
