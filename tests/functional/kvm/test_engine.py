@@ -287,21 +287,20 @@ def test_libvirtd_hangs_for_a_while(site):
 @pytest.mark.full
 def test_the_engine_is_killed_at_any_moment(site):
     site.api()
-    uuid = site.guest("fw")
     generator = random.Random(7)
     engine = site.engine()
-    for turn in range(8):
-        site.kill_and_settle("fw")
+    for name in "abcdefgh":  # eight restarts of one guest would be a crash loop
+        uuid = site.guest(name)
+        site.kill_and_settle(name)
         number = site.report(uuid)
         time.sleep(generator.uniform(0, 0.5))
         engine.kill()
         engine = site.engine()
-        ended = site.end(number)
-        assert ended["status"] == "finished", turn
-        assert site.state("fw") == "running", turn
-        assert site.n_starts("fw") == turn + 2, turn
+        assert site.end(number)["status"] == "finished", name
+        assert site.state(name) == "running", name
+        assert site.n_starts(name) == 2, name
         # Its lock tells that the dead engine is dead; its lease was not waited for.
-        assert "has not renewed its lease" not in engine.log.read_text(encoding="utf-8"), turn
+        assert "has not renewed its lease" not in engine.log.read_text(encoding="utf-8"), name
 
 
 @pytest.mark.full
