@@ -161,9 +161,10 @@ def test_the_monitor_that_has_reported_dies():
 
 def the_one_that_decides_and_an_idle_one(it):
     """Two hosts that Pacemaker does not know well when they die together: the next DC takes one
-    that ran no resource for shut down in good order, and does not fence it."""
+    that ran no resource for shut down in good order, and does not fence it. The idle one is taken
+    from the end, because the fence device may still be about to start on one of the first."""
     first = it.cluster.dc()
-    return first, next(name for name in it.cluster.names
+    return first, next(name for name in reversed(it.cluster.names)
                        if name != first and it.cluster.resources(name) == 0)
 
 
