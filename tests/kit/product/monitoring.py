@@ -10,9 +10,10 @@
 import http.client
 import json
 import pathlib
+import signal
 import sys
 
-from kit.host import ROOT, start, wait_idle, wait_until, whole_lines
+from kit.host import ROOT, KitError, start, wait_idle, wait_until, whole_lines
 from kit.services import Services
 
 FAKE = ROOT / "tests" / "fakes" / "masakari_api.py"
@@ -81,18 +82,26 @@ class Monitoring:
         return self.monitor
 
     def stop_cleanly(self):
-        """Stops the monitor, if it runs: a sanitizer's findings show in the exit status."""
-        if self.monitor is not None and self.monitor.alive():
-            status = self.monitor.stop()
-            assert status == 0, f"the monitor ended with {status}:\n{self.log()[-3000:]}"
+        """Stops the monitor, if it runs: a sanitizer's findings show in the exit status. One that
+        has ended earlier may have exited or been killed by the test, but must not have crashed."""
+        if self.monitor is None:
+            return
+        was_alive = self.monitor.alive()
+        status = self.monitor.stop()
+        is_clean = status == 0 if was_alive else status >= 0 or status == -signal.SIGKILL
+        assert is_clean, f"the monitor ended with {status}:\n{self.log()[-3000:]}"
 
     def log(self):
         """The monitor's log so far."""
         return whole_lines(self.dir / "log" / f"{self.name}.log")
 
     def wait_log(self, text, timeout=60, count=1):
-        """Waits until the log has a text."""
-        wait_until(lambda: self.log().count(text) >= count, timeout, f"'{text}' in the log")
+        """Waits until the log has a text. The log is removed after the test, so a failure quotes
+        its end."""
+        try:
+            wait_until(lambda: self.log().count(text) >= count, timeout, f"'{text}' in the log")
+        except KitError as error:
+            raise KitError(f"{error}, which ends:\n{self.log()[-6000:]}") from None
 
     def wait_idle(self, seconds, *others):
         """Gives the monitor and the API time for what must not happen; see kit.host.wait_idle()."""
