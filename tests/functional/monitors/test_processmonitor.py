@@ -11,7 +11,7 @@ import time
 
 import pytest
 
-from kit.host import wait_until
+from kit.host import kill_and_wait, wait_until
 from kit.product.monitoring import Monitoring
 from kit.services import Rest, free_port, program
 
@@ -90,7 +90,7 @@ def fixture_place():
         yield place
         monitoring.stop_cleanly()
         while (pid := place.pid()) is not None:
-            os.kill(pid, signal.SIGKILL)
+            kill_and_wait(pid)
 
 
 @pytest.mark.parametrize("title", ["{name}: {path} -D [listener]", "master of {path} (2 workers)"])
