@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from kit.host import wait_until
+from kit.host import wait_until, whole_lines
 from kit.kvm import guest
 from kit.product.monitor_steps import put_report
 from kit.product.monitoring import Monitoring
@@ -289,7 +289,21 @@ def test_an_order_while_libvirtd_is_stopped(it, host):
     assert it.events() == ["STOPPED_SHUTDOWN"]
 
 
+def listen_as_nova(host):
+    """Starts a client that listens for events and never closes its connection, as nova-compute."""
+    listener = host.spawn(["virsh", "--keepalive-interval", "0", "event", "--all", "--loop"])
+
+    def has_heard():
+        host.virsh("desc", "vm", "--live", "a change of the metadata is an event")
+        return "metadata-change" in whole_lines(listener.log)
+
+    wait_until(has_heard, 60, "virsh to listen for events")
+
+
 def test_a_death_while_libvirtd_is_stuck(it, host):
+    # If its last listener leaves just as it queues an event, libvirtd 9.0 sends no more events to
+    # any client. Here the monitor's old connection ends just as libvirtd notices the death.
+    listen_as_nova(host)
     host.libvirtd_process.hang()
     host.kill_guest("vm")
     it.wait_posts(1)
