@@ -53,7 +53,7 @@ demo: ## kill real virtual machines and a host, and watch how they come back (ro
 quick: ## build, lint what changed, unit tests, simulator, contract tests (2 min once built)
 	@$(CHECKS) quick
 
-check: ## what CI runs (root, about 45 min); STAGE="unit cloud" runs only those stages
+check: ## what CI runs (root, 35 to 55 min); STAGE="unit cloud" runs only those stages
 	@$(CHECKS) $(STAGE)
 
 check-full: ## all tests (root, hours, needs conda); continues with the stages that have not passed on this commit
