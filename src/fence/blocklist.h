@@ -16,6 +16,7 @@
 #include "store/records/storage_report.h"
 
 #define MSK_BLOCKLIST_AGENT "fence_ceph_blocklist"
+#define MSK_HEARTBEAT_ONLY  "heartbeat_only" /* its option for a device that fences nothing */
 
 /** msk_cut_off_line: @ranges: (element-type MskAddressRange) Returns: (transfer full) */
 char *msk_cut_off_line(const char *fsid, const GArray *ranges);

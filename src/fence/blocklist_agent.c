@@ -7,8 +7,11 @@
 #include "base/datetime.h"
 #include "base/error.h"
 #include "base/host_name.h"
+#include "base/number.h"
 #include "fence/blocklist.h"
 #include "fence/fence_plan.h"
+#include "fence/heartbeat_agent.h"
+#include "fence/heartbeat_read.h"
 #include "system/rados.h"
 
 enum { DONE, FAILED, IS_OFF };
@@ -24,7 +27,8 @@ static const struct {
     bool is_required;
     const char *text;
 } parameters[] = {
-    {"action", true, "off, on, status, list, monitor, validate-all or metadata"},
+    {"action", true,
+     "off, on, status, list, monitor, validate-all, metadata or " MSK_HEARTBEAT_ACTION},
     {"plug", true, "The name of the host, as in hosts"},
     {"hosts", true,
      "All hosts with the addresses from which they reach Ceph, as in "
@@ -32,12 +36,14 @@ static const struct {
     {"conf", false, "The ceph.conf of the cluster"},
     {"username", false, "The Ceph user, without 'client.'; by default admin"},
     {"keyring", false, "The file that has the key of that user"},
+    {MSK_HEARTBEAT_ONLY, false, "If true, it only reads storage heartbeats, and needs no hosts"},
 };
 
 typedef struct {
     GHashTable *options;
     GPtrArray *names;  /* char *: of the hosts */
     GPtrArray *ranges; /* for each of them a GArray of MskAddressRange */
+    GArray *objects;   /* MskHeartbeatReport */
     MskRados *rados;   /* (nullable) */
 } Agent;
 
@@ -47,6 +53,7 @@ clear_agent(Agent *self)
     g_hash_table_unref(self->options);
     g_ptr_array_unref(self->names);
     g_ptr_array_unref(self->ranges);
+    g_array_unref(self->objects);
     msk_rados_free(self->rados);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Agent, clear_agent)
@@ -76,8 +83,15 @@ static void
 set_option(Agent *self, const char *line)
 {
     g_auto(GStrv) parts = g_strsplit(line, "=", 2);
+    g_autofree char *bare = g_strchomp(g_strdup(line));
+    MskHeartbeatReport wanted;
 
-    if (g_strv_length(parts) == 2 && *g_strstrip(parts[1]) != '\0') {
+    if (msk_heartbeat_request_parse(bare, &wanted)) {
+        /* The objects follow the action, so that no option of a device is taken for one. */
+        if (option(self, "action") != NULL && self->objects->len < MSK_HEARTBEAT_MAX_READS) {
+            g_array_append_val(self->objects, wanted);
+        }
+    } else if (g_strv_length(parts) == 2 && *g_strstrip(parts[1]) != '\0') {
         const char *name = g_strstrip(parts[0]);
 
         (void) g_hash_table_replace(self->options,
@@ -340,12 +354,18 @@ change_entries(const Agent *self, const GArray *own, const char *operation, GErr
 
 /* ---- the actions ------------------------------------------------------------------------- */
 
+static MskRadosAccess
+access_of(const Agent *self)
+{
+    return (MskRadosAccess){.conf = option(self, "conf"),
+                            .user = option(self, "username"),
+                            .keyring = option(self, "keyring")};
+}
+
 static bool
 connect_to_ceph(Agent *self, GError **error)
 {
-    const MskRadosAccess access = {.conf = option(self, "conf"),
-                                   .user = option(self, "username"),
-                                   .keyring = option(self, "keyring")};
+    const MskRadosAccess access = access_of(self);
 
     self->rados = msk_rados_connect(&access, error);
     return self->rados != NULL;
@@ -416,7 +436,7 @@ print_help(void)
             "Cuts a host off from a Ceph cluster, and lets it in again.\n\n"
             "Without arguments it reads lines of NAME=VALUE from its standard input.\n\n");
     for (size_t i = 0; i < G_N_ELEMENTS(parameters); i++) {
-        g_print("  --%-10s%s\n", parameters[i].name, parameters[i].text);
+        g_print("  --%-16s%s\n", parameters[i].name, parameters[i].text);
     }
 }
 
@@ -426,6 +446,16 @@ act(Agent *self, const char *action, GError **error)
     if (g_str_equal(action, "metadata")) {
         print_metadata();
         return DONE;
+    }
+    if (g_str_equal(action, MSK_HEARTBEAT_ACTION)) {
+        const MskRadosAccess access = access_of(self);
+
+        msk_heartbeat_agent_run(&access, self->objects);
+    }
+    if (msk_is_true(option(self, MSK_HEARTBEAT_ONLY))) {
+        (void) refuse(error,
+                      "with " MSK_HEARTBEAT_ONLY " the only action is " MSK_HEARTBEAT_ACTION);
+        return FAILED;
     }
     if (!read_hosts(self, error)) {
         return FAILED;
@@ -454,6 +484,7 @@ int
 msk_blocklist_agent_main(int argc, char **argv)
 {
     g_auto(Agent) self = {.options = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free),
+                          .objects = g_array_new(FALSE, FALSE, sizeof(MskHeartbeatReport)),
                           .names = g_ptr_array_new_with_free_func(g_free),
                           .ranges = g_ptr_array_new_with_free_func((GDestroyNotify) g_array_unref)};
     g_autoptr(GError) error = NULL;

@@ -14,6 +14,7 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/host_name.h"
+#include "fence/blocklist.h"
 #include "fence/fence_agent.h"
 #include "fence/fence_pattern.h"
 #include "system/machine.h"
@@ -643,25 +644,58 @@ msk_fence_file_has_patterns(const MskFenceFile *self)
     return self != NULL && self->patterns->len > 0;
 }
 
+static bool
+add_from_file(const MskFenceFile *self, const MskFenceHost *host, MskFencePlan *plan,
+              GError **error)
+{
+    g_autoptr(GPtrArray) exact = sections_matching(self, host->name, MSK_HOST_NAME_SAME_LABELS);
+    g_autoptr(GPtrArray) all = sections_matching(self, host->name, MSK_HOST_NAME_SHORT_AND_FULL);
+
+    return (all->len == exact->len || settle_similar_names(self, host, all, error)) &&
+           add_sections(self, all, plan, error) && add_patterns(self, host->name, all, plan, error);
+}
+
+/* Returns: (transfer full) (nullable) also if it is empty. */
+static MskFencePlan *
+find_plan(const MskFenceFile *self, const MskFenceHost *host, GError **error)
+{
+    g_autoptr(MskFencePlan) plan = msk_fence_plan_from_attributes(
+        msk_fence_file_overrides(self, host->name) ? NULL : host->attributes, error);
+
+    return plan != NULL && (plan->devices->len > 0 || add_from_file(self, host, plan, error))
+               ? g_steal_pointer(&plan)
+               : NULL;
+}
+
 bool
 msk_fence_file_find(const MskFenceFile *self, const MskFenceHost *host, MskFencePlan **ret,
                     GError **error)
 {
-    g_autoptr(GPtrArray) exact = sections_matching(self, host->name, MSK_HOST_NAME_SAME_LABELS);
-    g_autoptr(GPtrArray) all = sections_matching(self, host->name, MSK_HOST_NAME_SHORT_AND_FULL);
-    g_autoptr(MskFencePlan) plan =
-        msk_fence_plan_from_attributes(exact->len == 0 ? host->attributes : NULL, error);
+    g_autoptr(MskFencePlan) plan = find_plan(self, host, error);
 
     if (plan == NULL) {
         return false;
     }
-    if (plan->devices->len == 0 &&
-        ((all->len > exact->len && !settle_similar_names(self, host, all, error)) ||
-         !add_sections(self, all, plan, error) ||
-         !add_patterns(self, host->name, all, plan, error))) {
+    *ret = plan->devices->len > 0 ? g_steal_pointer(&plan) : NULL;
+    return true;
+}
+
+bool
+msk_fence_file_find_reader(const MskFenceFile *self, const MskFenceHost *host, MskFenceDevice **ret,
+                           GError **error)
+{
+    g_autoptr(MskFencePlan) plan = find_plan(self, host, error);
+    g_autoptr(MskFencePlan) of_file = msk_fence_plan_new();
+
+    if (plan == NULL) {
         return false;
     }
-    *ret = plan->devices->len > 0 ? g_steal_pointer(&plan) : NULL;
+    /* Fence devices in control_attributes do not hide the reader of the file. */
+    if (plan->reader == NULL && add_from_file(self, host, of_file, NULL)) {
+        plan->reader = g_steal_pointer(&of_file->reader);
+    }
+    *ret =
+        plan->reader != NULL ? g_steal_pointer(&plan->reader) : msk_fence_plan_take_blocklist(plan);
     return true;
 }
 
@@ -670,7 +704,12 @@ msk_fence_file_overrides(const MskFenceFile *self, const char *host)
 {
     g_autoptr(GPtrArray) exact = sections_matching(self, host, MSK_HOST_NAME_SAME_LABELS);
 
-    return exact->len > 0;
+    for (unsigned i = 0; i < exact->len; i++) {
+        if (!((const Section *) exact->pdata[i])->device->is_heartbeat_only) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void

@@ -73,6 +73,11 @@ typedef struct {
 bool msk_fence_file_find(const MskFenceFile *self, const MskFenceHost *host, MskFencePlan **ret,
                          GError **error);
 
+/** msk_fence_file_find_reader: the device that reads the host's storage heartbeat: one with
+ *  heartbeat_only, or else its blocklist. Otherwise as msk_fence_file_find(). */
+bool msk_fence_file_find_reader(const MskFenceFile *self, const MskFenceHost *host,
+                                MskFenceDevice **ret, GError **error);
+
 /** msk_fence_file_overrides: whether a section keeps the host's control_attributes from being used.
  *  @self: (nullable) */
 bool msk_fence_file_overrides(const MskFenceFile *self, const char *host);

@@ -83,6 +83,7 @@ msk_fence_plan_free(MskFencePlan *self)
     if (self != NULL) {
         g_ptr_array_unref(self->devices);
         g_ptr_array_unref(self->unused);
+        msk_fence_device_free(self->reader);
         g_free(self);
     }
 }
@@ -275,6 +276,9 @@ msk_fence_device_set(MskFenceDevice *self, const char *name, const char *value, 
     if (strcmp(name, "timeout") == 0) {
         return read_number(name, value, MSK_FENCE_MAX_TIMEOUT_S, &self->timeout_s, error);
     }
+    if (strcmp(name, MSK_HEARTBEAT_ONLY) == 0 && !msk_parse_bool(value, &self->is_heartbeat_only)) {
+        return refuse(error, "%s has to be true or false", name);
+    }
     return add_input(self, name, value, error);
 }
 
@@ -319,6 +323,9 @@ msk_fence_device_inherit(MskFenceDevice *self, const MskFenceDevice *defaults, G
 bool
 msk_fence_device_is_complete(const MskFenceDevice *self, GError **error)
 {
+    if (self->is_heartbeat_only && g_strcmp0(self->agent, MSK_BLOCKLIST_AGENT) != 0) {
+        return refuse(error, MSK_HEARTBEAT_ONLY " needs agent = " MSK_BLOCKLIST_AGENT);
+    }
     return self->agent != NULL ||
            refuse(error, "agent is missing; add a line such as agent = fence_ipmilan");
 }
@@ -330,6 +337,10 @@ msk_fence_plan_add(MskFencePlan *self, const MskFenceDevice *device, GError **er
 
     if (!msk_fence_device_is_complete(device, error)) {
         return false;
+    }
+    if (device->is_heartbeat_only) {
+        self->reader = self->reader != NULL ? self->reader : msk_fence_device_copy(device);
+        return true;
     }
     if (place >= MSK_FENCE_MAX_DEVICES) {
         return refuse(error, "a host can have at most %d devices", MSK_FENCE_MAX_DEVICES);

@@ -32,8 +32,9 @@ typedef struct {
     unsigned level; /* from 1 */
     char *agent;    /* a file name, "fence_…" */
     unsigned timeout_s;
-    char *input;      /* "name=value\n"…: contains secrets; never logged */
-    GPtrArray *names; /* of the options that were set */
+    char *input;            /* "name=value\n"…: contains secrets; never logged */
+    GPtrArray *names;       /* of the options that were set */
+    bool is_heartbeat_only; /* it reads storage heartbeats, and is no fence device */
     /* Set by fence_survey.h. */
     MskDeviceTrust trust;
     char *distrust;     /* (nullable) why it may be another machine's; it then counts as failed */
@@ -77,6 +78,7 @@ bool msk_fence_device_is_complete(const MskFenceDevice *self, GError **error);
 typedef struct {
     GPtrArray *devices; /* MskFenceDevice, by level, then in the order they were given */
     GPtrArray *unused;  /* MskFenceDevice: BMCs that a pattern would put beside the host's own */
+    MskFenceDevice *reader; /* (nullable) one with heartbeat_only; it is not among the devices */
 } MskFencePlan;
 
 MskFencePlan *msk_fence_plan_new(void);

@@ -3,7 +3,7 @@ fence_dependencies = [net_dep, system_dep, libvirt_dep, store_dep]
 fence = static_library('fence', 'agent_options.c', 'attribute_rules.c',
   'blocklist.c', 'blocklist_agent.c', 'bmc_uuid.c',
   'device_check.c', 'fence_agent.c', 'fence_file.c', 'fence_host.c', 'fence_pattern.c',
-  'fence_plan.c',
+  'fence_plan.c', 'heartbeat_agent.c', 'heartbeat_read.c',
   'fence_survey.c', 'identity.c', 'proof.c', include_directories: inc,
   dependencies: fence_dependencies)
 fence_dep = declare_dependency(link_with: fence, dependencies: fence_dependencies)

@@ -30,6 +30,8 @@ typedef struct {
     void (*ioctx_set_namespace)(void *io, const char *name);
     int (*aio_create_completion2)(void *data, void (*done)(void *, void *), void **completion);
     int (*aio_stat)(void *io, const char *object, void *completion, uint64_t *size, time_t *time);
+    int (*aio_read)(void *io, const char *object, void *completion, char *buffer, size_t size,
+                    uint64_t offset);
     int (*aio_is_complete)(void *completion);
     int (*aio_get_return_value)(void *completion);
     void (*aio_release)(void *completion);
@@ -41,6 +43,11 @@ struct MskRados {
     Library library;
     void *cluster; /* (nullable) */
     void *pool;    /* (nullable) */
+};
+
+struct MskRadosRead {
+    void *pool;
+    void *completion;
 };
 
 /* The library stays loaded, because its threads outlive a connection. */
@@ -69,6 +76,7 @@ load(Library *ret, GError **error)
                    SYMBOL(ioctx_set_namespace),
                    SYMBOL(aio_create_completion2),
                    SYMBOL(aio_stat),
+                   SYMBOL(aio_read),
                    SYMBOL(aio_is_complete),
                    SYMBOL(aio_get_return_value),
                    SYMBOL(aio_release),
@@ -291,4 +299,54 @@ msk_rados_write_and_remove(MskRados *self, const char *object)
         (void) self->library.remove(self->pool, object); /* or the next call does it */
     }
     return code;
+}
+
+int
+msk_rados_overwrite(MskRados *self, const char *object, const char *bytes, size_t length)
+{
+    return -self->library.write_full(self->pool, object, bytes, length);
+}
+
+static void
+free_read(const MskRados *self, MskRadosRead *read)
+{
+    if (read->completion != NULL) {
+        self->library.aio_release(read->completion);
+    }
+    if (read->pool != NULL) {
+        self->library.ioctx_destroy(read->pool);
+    }
+    g_free(read);
+}
+
+int
+msk_rados_read_begin(MskRados *self, const char *pool, const char *object, char *buffer,
+                     size_t size, MskRadosRead **ret)
+{
+    MskRadosRead *read = g_new0(MskRadosRead, 1);
+    int code = -self->library.ioctx_create(self->cluster, pool, &read->pool);
+
+    code = code != 0 ? code : -self->library.aio_create_completion2(NULL, NULL, &read->completion);
+    code = code != 0
+               ? code
+               : -self->library.aio_read(read->pool, object, read->completion, buffer, size, 0);
+    if (code != 0) {
+        free_read(self, read);
+        return code;
+    }
+    *ret = read;
+    return 0;
+}
+
+int
+msk_rados_read_poll(const MskRados *self, MskRadosRead *read, size_t *ret_length)
+{
+    if (self->library.aio_is_complete(read->completion) == 0) {
+        return EINPROGRESS;
+    }
+    int result = self->library.aio_get_return_value(read->completion);
+
+    free_read(self, read);
+    *ret_length = (size_t) MAX(result, 0);
+    return MAX(-result, 0);
 }

@@ -51,13 +51,26 @@ char *msk_rados_address(MskRados *self);
  *  @ret_output: (out) (transfer full) (nullable) the result, or else Ceph's message. */
 int msk_rados_command(MskRados *self, json_t *command, char **ret_output);
 
-/** msk_rados_open_pool: for the next two functions. @space: (nullable) a namespace of the pool. */
+/** msk_rados_open_pool: for the next three functions. @space: (nullable) a namespace of the pool.
+ */
 int msk_rados_open_pool(MskRados *self, const char *pool, const char *space);
 /** msk_rados_stat_any: queries all @objects at once, and returns with the first answer, or after
  *  @limit_ms. An object that does not exist is an answer too. */
 int msk_rados_stat_any(MskRados *self, const char *const *objects, unsigned limit_ms);
 /** msk_rados_write_and_remove: fails at once in a full pool. */
 int msk_rados_write_and_remove(MskRados *self, const char *object);
+
+/** msk_rados_overwrite: works in a full pool too, if the object has that size already. */
+int msk_rados_overwrite(MskRados *self, const char *object, const char *bytes, size_t length);
+
+typedef struct MskRadosRead MskRadosRead;
+
+/** msk_rados_read_begin: starts to read the first @size bytes of an object, from any pool.
+ *  @buffer: has to stay until the read has ended. */
+int msk_rados_read_begin(MskRados *self, const char *pool, const char *object, char *buffer,
+                         size_t size, MskRadosRead **ret);
+/** msk_rados_read_poll: does not block. Returns: EINPROGRESS, or else @read is freed. */
+int msk_rados_read_poll(const MskRados *self, MskRadosRead *read, size_t *ret_length);
 
 /** msk_rados_parse_address: @text: such as "v2:10.0.0.1:3300/0" or "[v1:[fd00::1]:0/7,...]".
  *  Pure. Returns: (transfer full) (nullable) the first IP address. */

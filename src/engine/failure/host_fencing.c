@@ -48,22 +48,46 @@ list_host_names(const void *data, GError **error)
     return msk_host_list_names(hosts);
 }
 
+/* @ret: (out) (transfer full) (nullable) */
+static bool
+load_file(const MskRecoveryContext *context, MskFenceFile **ret, GError **error)
+{
+    const char *path = context->settings->fence_file;
+    g_autoptr(GError) reason = NULL;
+
+    *ret = path != NULL ? msk_fence_file_in_force(path, &reason) : NULL;
+    if (path != NULL && *ret == NULL) {
+        g_propagate_error(error, g_steal_pointer(&reason));
+        return false;
+    }
+    return true;
+}
+
 /* @ret_file: (out) (transfer full) (nullable) */
 static MskFencePlan *
 load_plan(const MskRecoveryContext *context, const MskHost *host, MskFenceFile **ret_file,
           GError **error)
 {
-    const char *path = context->settings->fence_file;
     const MskFenceHost wanted = {host->name, host->control_attributes, list_host_names, context};
-    g_autoptr(GError) reason = NULL;
     MskFencePlan *plan = NULL;
 
-    *ret_file = path != NULL ? msk_fence_file_in_force(path, &reason) : NULL;
-    if (path != NULL && *ret_file == NULL) {
-        g_propagate_error(error, g_steal_pointer(&reason));
-        return NULL;
-    }
-    return msk_fence_file_find(*ret_file, &wanted, &plan, error) ? plan : NULL;
+    return load_file(context, ret_file, error) &&
+                   msk_fence_file_find(*ret_file, &wanted, &plan, error)
+               ? plan
+               : NULL;
+}
+
+MskFenceDevice *
+msk_host_heartbeat_reader(const MskRecoveryContext *context, const MskHost *host, GError **error)
+{
+    const MskFenceHost wanted = {host->name, host->control_attributes, list_host_names, context};
+    g_autoptr(MskFenceFile) file = NULL;
+    MskFenceDevice *reader = NULL;
+
+    return load_file(context, &file, error) &&
+                   msk_fence_file_find_reader(file, &wanted, &reader, error)
+               ? reader
+               : NULL;
 }
 
 static const MskFenceDevice *

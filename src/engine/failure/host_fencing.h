@@ -18,6 +18,10 @@ MskFencePlan *msk_host_fence_plan(const MskRecoveryContext *context, const MskHo
 MskFenceDevice *msk_host_blocklist(const MskRecoveryContext *context, const MskHost *host,
                                    GError **error);
 
+/** msk_host_heartbeat_reader: Returns: the same for the device that reads its storage heartbeat. */
+MskFenceDevice *msk_host_heartbeat_reader(const MskRecoveryContext *context, const MskHost *host,
+                                          GError **error);
+
 /**
  * msk_host_query_power: switches nothing. For an unreported host only verified devices count.
  * @ret_proof: (out) none unless the host is off.

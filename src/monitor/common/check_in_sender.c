@@ -92,7 +92,8 @@ state_of(const MskCheckIn *check_in)
     for (size_t i = 0; i < json_array_size(storages); i++) {
         (void) json_object_del(json_array_get(storages, i), "seconds"); /* each has it */
     }
-    (void) json_object_del(json, "runs"); /* if it has any */
+    (void) json_object_del(json_object_get(json, MSK_HEARTBEAT_KEY), "counter"); /* if it has one */
+    (void) json_object_del(json, "runs");                                        /* if it has any */
     return json_dumps(json, JSON_COMPACT);
 }
 

@@ -354,6 +354,7 @@ msk_check_in_to_json(const MskCheckIn *self)
                          (json_int_t) one->run.changed_at.wall_us));
     }
     set(all, "runs_complete", flag(self->runs != NULL && self->are_runs_complete));
+    set(all, MSK_HEARTBEAT_KEY, msk_heartbeat_report_to_json(&self->heartbeat));
     set(all, "cluster", self->has_cluster ? cluster_to_json(self) : NULL);
     if (self->storage != NULL) {
         set(all, "storages", msk_storage_report_storages(self->storage));
@@ -614,6 +615,9 @@ msk_check_in_parse(const json_t *object, GError **error)
     if (kind == MSK_SENDER_INSTANCE_MONITOR && system_uuid != NULL &&
         g_uuid_string_is_valid(system_uuid)) {
         self->system_uuid = g_ascii_strdown(system_uuid, -1);
+    }
+    if (kind == MSK_SENDER_INSTANCE_MONITOR) {
+        self->heartbeat = msk_heartbeat_report_parse(json_object_get(object, MSK_HEARTBEAT_KEY));
     }
     return is_valid ? g_steal_pointer(&self) : NULL;
 }

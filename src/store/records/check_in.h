@@ -13,6 +13,7 @@
  *                                              "devices": "work", "cause": s}]},
  *    "runs":         [{"uuid": s, "number": n, "state": "running", "domain_id": n, "at_us": n}],
  *    "runs_complete": b,
+ *    "storage_heartbeat": {...},                  as in storage_heartbeat.h
  *    "storages": [...], "instances": [...]}       as in storage_report.h
  *
  * The first six keys are required. Unknown keys are ignored at every level, so a later release can
@@ -24,6 +25,7 @@
  */
 
 #include "store/records/run.h"
+#include "store/records/storage_heartbeat.h"
 #include "store/records/storage_report.h"
 
 #define MSK_MAX_PROBLEMS     16
@@ -32,8 +34,9 @@
     1000                       /* so that a check-in fits into a request of the default size       \
                                 */
 #define MSK_MAX_NAME_BYTES 255 /* of a host's name */
-#define MSK_MAX_ID_BYTES   64  /* of machine, boot and version */
 #define MSK_MAX_INTERVAL_S 3600
+
+#define MSK_HEARTBEAT_KEY "storage_heartbeat" /* in the JSON */
 
 #define MSK_CHECK_IN_OFTEN_S 15 /* the instance monitor and the API */
 #define MSK_CHECK_IN_S       60 /* the other monitors */
@@ -119,8 +122,8 @@ typedef struct {
     char *boot;              /* the kernel's boot ID */
     char *version;           /* (nullable) */
     char *system_uuid;       /* (nullable) the machine's SMBIOS UUID, in lower case */
-    /* It rises with each change of the rest, other than clock and the seconds of the storages, and
-     * with each start of the sender during one boot. */
+    /* It rises with each change of the rest, other than clock, the seconds of the storages and the
+     * counter of the heartbeat, and with each start of the sender during one boot. */
     int64_t counter;
     int interval_s;
     MskWallTime clock;     /* when it was sent; 0 if it does not say */
@@ -141,6 +144,7 @@ typedef struct {
     GArray *runs;              /* MskReportedRun */
     bool are_runs_complete;    /* no other instance runs on the host */
     MskStorageReport *storage; /* (nullable) */
+    MskHeartbeatReport heartbeat;
 } MskCheckIn;
 
 /** msk_check_in_new: Returns: (transfer full) with the usual interval of @kind, and counter 0. */

@@ -2,6 +2,8 @@
 /* Reading the check-ins: all senders for the checks, and one host for the engine. */
 #include "store/records/monitors.h"
 
+#include <string.h>
+
 #include "base/host_name.h"
 #include "store/records/monitor_rows.h"
 
@@ -205,6 +207,126 @@ msk_store_host_senders(MskStore *self, const char *host_uuid, MskSenders *ret, G
     return read_senders(self, host_uuid, ret, error);
 }
 
+/* ---- storage heartbeats ------------------------------------------------------------------ */
+
+/* The rest of the check-in is not parsed, as the engine lists thousands of them.
+ * @stored: (nullable) the JSON of the check-in. */
+static MskHeartbeatReport
+parse_heartbeat(const char *stored, bool is_stopped, bool is_shutting_down)
+{
+    const char *at = stored != NULL ? strstr(stored, MSK_STORED_HEARTBEAT) : NULL;
+    json_auto_t *json =
+        at != NULL ? json_loads(at + strlen(MSK_STORED_HEARTBEAT), JSON_DISABLE_EOF_CHECK, NULL)
+                   : NULL;
+    MskHeartbeatReport report = msk_heartbeat_report_parse(json);
+
+    report.works = report.works && (!is_stopped || is_shutting_down);
+    return report;
+}
+
+static void
+free_writer(void *data)
+{
+    MskHeartbeatHost *self = data;
+
+    g_free(self->host_uuid);
+    g_free(self->host_name);
+    g_free(self);
+}
+
+static void *
+read_writer(MskDbStatement *row)
+{
+    enum { UUID, NAME, BOOT, CHECK_IN, INTERVAL, IS_SHUTTING_DOWN, IS_DUE_LATER };
+    MskHeartbeatHost *self = g_new0(MskHeartbeatHost, 1);
+    bool is_stopped = msk_db_int(row, INTERVAL) == 0;
+
+    self->host_uuid = msk_db_dup(row, UUID);
+    self->host_name = msk_db_dup(row, NAME);
+    (void) g_strlcpy(self->boot, msk_db_text(row, BOOT), sizeof self->boot); /* it fits */
+    self->heartbeat = parse_heartbeat(msk_db_text(row, CHECK_IN), is_stopped,
+                                      msk_db_int(row, IS_SHUTTING_DOWN) != 0);
+    self->is_on_time = !is_stopped && msk_db_int(row, IS_DUE_LATER) != 0;
+    return self;
+}
+
+#define SELECT_WRITERS                                                                             \
+    "SELECT h.uuid, h.name, m.boot, m.check_in, s.interval_s, m.is_shutting_down, " MSK_STAMP_DUE( \
+        "s.") " >= ?" MSK_FROM_SENDERS
+
+static MskStoreResult
+writers_work(MskDb *db, void *data, GError **error)
+{
+    GPtrArray **found = data;
+    MskRecordClock clock;
+
+    g_clear_pointer(found, g_ptr_array_unref);
+    if (!msk_record_clock_read(db, &clock, error)) {
+        return MSK_STORE_FAILED;
+    }
+    *found = msk_rows_read(
+        db,
+        SELECT_WRITERS " JOIN hosts h ON h.uuid = m.host_uuid AND h.deleted = 0 WHERE m.kind = ? "
+                       "AND m.is_foreign = 0 AND " MSK_HAS_HEARTBEAT " ORDER BY h.name",
+        MSK_DB_ARGS(MSK_DB_I(clock.now.us),
+                    MSK_DB_T(msk_sender_kind_name(MSK_SENDER_INSTANCE_MONITOR))),
+        read_writer, free_writer, error);
+    return *found != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_heartbeat_writers(MskStore *self, GPtrArray **ret, GError **error)
+{
+    GPtrArray *found = NULL;
+    MskStoreResult result = msk_store_look(self, writers_work, &found, error);
+
+    return msk_rows_hand_over_list(result, ret, found);
+}
+
+/* After the end of the instance monitor the heartbeat stands still, although its host works. */
+static bool
+is_outlived(const MskSenderRow *monitor, const GPtrArray *rows)
+{
+    for (unsigned i = 0; i < rows->len; i++) {
+        const MskSenderRow *other = g_ptr_array_index(rows, i);
+
+        if (msk_is_later(other->seen_at, monitor->seen_at) &&
+            (!g_str_equal(other->boot, monitor->boot) ||
+             (!monitor->is_shutting_down && !msk_sender_is_on_time(monitor, other->seen_at)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* @rows: the host's monitors. */
+static bool
+add_heartbeat(MskDb *db, const GPtrArray *rows, MskHostContact *ret, GError **error)
+{
+    const MskSenderRow *monitor = NULL;
+
+    for (unsigned i = 0; i < rows->len; i++) {
+        const MskSenderRow *row = g_ptr_array_index(rows, i);
+
+        if (row->kind == MSK_SENDER_INSTANCE_MONITOR &&
+            (monitor == NULL || msk_is_later(row->seen_at, monitor->seen_at))) {
+            monitor = row;
+        }
+    }
+    if (monitor == NULL) {
+        return true;
+    }
+    g_autoptr(GPtrArray) stored = msk_rows_read_texts(
+        db, "SELECT m.check_in FROM masakari_c_monitors m WHERE m.id = ? AND " MSK_HAS_HEARTBEAT,
+        MSK_DB_ARGS(MSK_DB_I(monitor->id)), error);
+
+    (void) g_strlcpy(ret->boot, monitor->boot, sizeof ret->boot); /* it fits */
+    ret->heartbeat = parse_heartbeat(stored != NULL && stored->len > 0 ? stored->pdata[0] : NULL,
+                                     monitor->interval_s == 0, monitor->is_shutting_down);
+    ret->heartbeat.works = ret->heartbeat.works && !is_outlived(monitor, rows);
+    return stored != NULL;
+}
+
 /* ---- one host ---------------------------------------------------------------------------- */
 
 static void
@@ -363,7 +485,8 @@ contact_work(MskDb *db, void *data, GError **error)
     }
     self->contact = (MskHostContact){.now = clock.now};
     add_own_monitors(&self->contact, rows);
-    return add_peers(db, self->host_uuid, &self->contact, error) &&
+    return add_heartbeat(db, rows, &self->contact, error) &&
+                   add_peers(db, self->host_uuid, &self->contact, error) &&
                    add_cluster(db, self->host_uuid, &self->contact, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;

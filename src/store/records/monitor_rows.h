@@ -13,6 +13,11 @@
 /* The tables of an MskSenderRow. */
 #define MSK_FROM_SENDERS " FROM masakari_c_monitors m JOIN masakari_c_stamps s ON s.id = m.id"
 
+/* Where the heartbeat begins in a stored check-in. Within a string the quotes would be escaped. */
+#define MSK_STORED_HEARTBEAT "\"" MSK_HEARTBEAT_KEY "\":"
+/* An SQL condition on a monitor m. */
+#define MSK_HAS_HEARTBEAT "INSTR(m.check_in, '" MSK_STORED_HEARTBEAT "') > 0"
+
 /* An SQL condition on a storage report r and its host's record t: storing the same report again
  * would change nothing. Both depend on the host's state while a storage is lost. */
 #define MSK_REPORT_IS_SETTLED                                                                      \

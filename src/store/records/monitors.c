@@ -306,6 +306,7 @@ typedef struct {
     MskSenderRow *last;  /* (nullable) of the same sender */
     bool has_its_report; /* the host's storage report follows its stamp, and is settled */
     bool has_its_uuid;   /* the machine's UUID is stored; an API of 0.5.0 has ignored it */
+    bool has_heartbeat;  /* in the stored check-in; an API of 0.6.0 has ignored it */
     MskNamedHost host;
     GPtrArray *obsolete; /* (nullable) MskSenderRow: those that it replaces */
     MskCheckInAnswer answer;
@@ -336,11 +337,11 @@ note_clock(Arrival *self, int64_t wall_us)
 static bool
 read_last(MskDb *db, Arrival *self, GError **error)
 {
-    enum { HOST_NAME, SYSTEM_UUID, HAS_ITS_REPORT, AHEAD, NOW };
+    enum { HOST_NAME, SYSTEM_UUID, HAS_HEARTBEAT, HAS_ITS_REPORT, AHEAD, NOW };
     const MskCheckIn *check_in = self->check_in;
     g_autofree char *rest = g_strconcat(
-        ", h.name, u.system_uuid, r.stamp_id = m.id AND " MSK_REPORT_IS_SETTLED
-        ", " MSK_SELECT_CLOCK_AHEAD ", ",
+        ", h.name, u.system_uuid, " MSK_HAS_HEARTBEAT
+        ", r.stamp_id = m.id AND " MSK_REPORT_IS_SETTLED ", " MSK_SELECT_CLOCK_AHEAD ", ",
         db->driver->now != NULL ? db->driver->now : "NULL",
         MSK_FROM_SENDERS " LEFT JOIN hosts h ON h.uuid = m.host_uuid AND h.deleted = 0 "
                          "LEFT JOIN masakari_c_storage_reports r ON r.host_uuid = m.host_uuid "
@@ -363,6 +364,7 @@ read_last(MskDb *db, Arrival *self, GError **error)
 
     msk_named_host_clear(&self->host);
     self->has_its_report = found > 0 && msk_db_int(row, next + HAS_ITS_REPORT) != 0;
+    self->has_heartbeat = found > 0 && msk_db_int(row, next + HAS_HEARTBEAT) != 0;
     self->has_its_uuid =
         found > 0 && g_strcmp0(msk_db_text(row, next + SYSTEM_UUID), check_in->system_uuid) == 0;
     if (found < 0 || (wall_us == 0 && !db->driver->now_us(db, &wall_us, error))) {
@@ -456,6 +458,7 @@ judge_work(MskDb *db, void *data, GError **error)
     if (answer->effect == MSK_CHECK_IN_UNCHANGED &&
         (!has_same_host || last->is_foreign != is_foreign ||
          g_strcmp0(last->scope, self->check_in->scope) != 0 ||
+         self->has_heartbeat != self->check_in->heartbeat.is_enabled ||
          (has_report && !self->has_its_report) || (has_uuid && !self->has_its_uuid))) {
         answer->effect = MSK_CHECK_IN_STORED;
     }

@@ -142,11 +142,29 @@ typedef struct {
     /* From the host monitors on other hosts that are on time, see their cluster, have quorum, and
      * may report this host. */
     MskClusterWord cluster;
+    /* From the last check-in of its instance monitor. The heartbeat does not count as working if
+     * that monitor was stopped while its host went on, or if the host's other monitors have
+     * outlived it. */
+    MskHeartbeatReport heartbeat;
+    char boot[MSK_MAX_ID_BYTES + 1]; /* empty if it has no instance monitor */
 } MskHostContact;
 
 /** msk_store_host_contact: Returns: DONE, also for a host that has never checked in. */
 MskStoreResult msk_store_host_contact(MskStore *self, const char *host_uuid, MskHostContact *ret,
                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+typedef struct {
+    char *host_uuid;
+    char *host_name;
+    char boot[MSK_MAX_ID_BYTES + 1];
+    MskHeartbeatReport heartbeat; /* a monitor that was stopped counts as in MskHostContact */
+    bool is_on_time;
+} MskHeartbeatHost;
+
+/** msk_store_heartbeat_writers: the hosts whose instance monitor has the storage heartbeat enabled,
+ *  by name. @ret: (out) (transfer full) (element-type MskHeartbeatHost) Returns: DONE. */
+MskStoreResult msk_store_heartbeat_writers(MskStore *self, GPtrArray **ret,
+                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_hosts_with_check_ins: @ret: (out) (element-type char *) the uuids of the hosts that
  *  have a monitor that has checked in, however long ago. Returns: DONE. */
