@@ -390,10 +390,14 @@ offer_proof(const Offer *self)
     bool can_fence =
         self->advice->remedy.kind == MSK_DO_FENCE && is_accepted(self->facts, MSK_DO_FENCE);
 
-    if (!self->advice->instances_wait && has_power) {
+    if (self->facts->is_power_off_refused) {
+        add_work_by_hand(self->steps, "Let the fence device power the host off",
+                         "Check that its account may switch the power, and correct that at the "
+                         "device or in fencing.conf. Or switch the host off yourself. The engine "
+                         "goes on when the device says \"off\".");
+    } else if (!self->advice->instances_wait && has_power) {
         return; /* the engine is switching it off */
-    }
-    if (can_fence) {
+    } else if (can_fence) {
         add_work_by_hand(self->steps, "Check the host and its network",
                          "Try to reach one of its instances. If it answers, repair the host's "
                          "connection instead of fencing it; nothing is restarted then.");

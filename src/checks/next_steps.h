@@ -39,6 +39,7 @@ typedef struct {
     const GPtrArray
         *rebuilt; /* (nullable) evacuated ones whose local disks are still on the host */
     const MskListedInstance *first_for_room; /* (nullable) the first that has a proposal */
+    bool is_power_off_refused;               /* by a device that still says "on" */
 } MskStepFacts;
 
 /** msk_next_steps_new: Returns: (transfer full) an empty list that owns its steps. */

@@ -54,7 +54,7 @@ steps_of(MskHostState state, const char *gate, unsigned flags)
     }
     return msk_next_steps(&(MskStepFacts){
         &record, &overview, (flags & NO_DEVICE) ? NULL : devices, flags & SILENT_DEVICE, names,
-        names, (flags & NO_ROOM) ? names : NULL, names, "Delete its queue.", names, NULL});
+        names, (flags & NO_ROOM) ? names : NULL, names, "Delete its queue.", names, NULL, false});
 }
 
 static void

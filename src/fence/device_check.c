@@ -48,6 +48,14 @@ msk_fence_count_invalid_file(bool is_invalid)
     msk_metric_set(&msk_fence_metrics[FILE_INVALID], is_invalid ? 1 : 0, NULL, NULL);
 }
 
+unsigned
+msk_fence_patience_s(int64_t usual_us, unsigned least_s)
+{
+    int64_t limit_s = (usual_us + usual_us / 2) / G_USEC_PER_SEC + 2;
+
+    return (unsigned) CLAMP(limit_s, least_s, MSK_FENCE_MAX_TIMEOUT_S);
+}
+
 MskFenceResult
 msk_fence_device_query(const MskFenceDevice *device, const char *host, const char *agents_dir,
                        int cancel_fd, char **ret_failure)

@@ -25,6 +25,10 @@ void msk_fence_checker_add_options(MskConfigSchema *schema);
 void msk_fence_count_devices(unsigned n_ok, unsigned n_failed);
 void msk_fence_count_invalid_file(bool is_invalid);
 
+/** msk_fence_patience_s: how long a query may take that must not wait for a dead device.
+ *  @usual_us: what an answer of this device takes; 0 if that is not known. */
+unsigned msk_fence_patience_s(int64_t usual_us, unsigned least_s);
+
 /**
  * msk_fence_device_check: runs the agent's status action. An agent without one passes if it runs.
  * Blocks.

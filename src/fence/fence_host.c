@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/task.h"
 #include "fence/blocklist.h"
 #include "fence/fence_agent.h"
 
@@ -130,20 +131,39 @@ note_switch(Fencing *self, unsigned index, MskFenceVerb verb, MskFenceResult res
 }
 
 static void
-tell_answer(const Fencing *self, unsigned index, MskFenceVerb verb, MskFenceResult result)
+tell(const Fencing *self, unsigned index, MskDeviceWord word, const char *failure, int64_t took_us)
 {
     const MskFenceRequest *request = self->request;
 
-    if (request->answered == NULL) {
-        return;
+    if (request->answered != NULL) {
+        request->answered(device_at(self, index), word, failure, took_us, request->answered_data);
     }
-    if (result == MSK_FENCE_ERROR || result == MSK_FENCE_TIMEOUT) {
-        request->answered(device_at(self, index), MSK_FENCE_POWER_UNKNOWN, self->failure,
-                          request->answered_data);
-    } else if (verb == MSK_FENCE_VERB_STATUS) {
-        request->answered(device_at(self, index),
-                          result == MSK_FENCE_IS_OFF ? MSK_FENCE_POWER_OFF : MSK_FENCE_POWER_ON,
-                          NULL, request->answered_data);
+}
+
+/* An account that may only read fails to switch, and still tells the power. Whether the device
+ * answers at all shows in the query that follows. */
+static void
+tell_refusal(const Fencing *self, unsigned index)
+{
+    bool is_switch = msk_fence_agent_proves(device_at(self, index)->agent) == MSK_PROOF_POWERED_OFF;
+
+    tell(self, index, is_switch ? MSK_SAID_NO : MSK_SAID_NOTHING, self->failure, 0);
+}
+
+static void
+tell_answer(const Fencing *self, unsigned index, MskFenceVerb verb, MskFenceResult result,
+            int64_t took_us)
+{
+    bool has_failed = result == MSK_FENCE_ERROR || result == MSK_FENCE_TIMEOUT;
+
+    if (verb != MSK_FENCE_VERB_STATUS) {
+        if (has_failed) {
+            tell_refusal(self, index);
+        }
+    } else if (has_failed) {
+        tell(self, index, MSK_SAID_NOTHING, self->failure, 0);
+    } else {
+        tell(self, index, result == MSK_FENCE_IS_OFF ? MSK_SAID_OFF : MSK_SAID_ON, NULL, took_us);
     }
 }
 
@@ -168,6 +188,7 @@ run_agent(Fencing *self, unsigned index, MskFenceVerb verb)
         self->failure = g_strdup(run.device->distrust);
         return MSK_FENCE_ERROR;
     }
+    int64_t began_us = msk_now_us();
     MskFenceResult result = msk_fence_agent_run(&run, &said);
 
     log_line(self, false,
@@ -175,7 +196,7 @@ run_agent(Fencing *self, unsigned index, MskFenceVerb verb)
                              msk_fence_verb_name(verb), self->request->host,
                              result_name(verb, result), *said != '\0' ? ": " : "", said));
     note_failure(self, index, verb, result, said);
-    tell_answer(self, index, verb, result);
+    tell_answer(self, index, verb, result, msk_now_us() - began_us);
     if (result == MSK_FENCE_IS_OFF && g_str_equal(run.device->agent, MSK_BLOCKLIST_AGENT)) {
         g_free(self->cut_off);
         self->cut_off = msk_cut_off_find(said);
@@ -226,6 +247,9 @@ await_power_off(Fencing *self, unsigned index)
         if (result == MSK_FENCE_ERROR && n_failed++ == 0 && lacks_status(self, index)) {
             return false;
         }
+    }
+    if (n_failed == 0) {
+        tell_refusal(self, index); /* it has accepted the request, and stays on */
     }
     return false;
 }

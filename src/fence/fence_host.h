@@ -19,6 +19,7 @@
 
 #include "fence/fence_plan.h"
 #include "fence/proof.h"
+#include "store/records/device_answers.h"
 
 typedef enum {
     MSK_FENCE_POWER_UNKNOWN, /* no device answers, or none can tell */
@@ -46,9 +47,9 @@ typedef struct {
     void (*log)(bool is_warning, const char *line, void *data);
     void *data; /* of both callbacks */
     /** answered: (nullable) a device has reported its power, or its agent has failed.
-     *  @failure: (nullable) set with MSK_FENCE_POWER_UNKNOWN. */
-    void (*answered)(const MskFenceDevice *device, MskFencePower power, const char *failure,
-                     void *data);
+     *  @failure: (nullable) set unless it has reported its power. @took_us: for that report. */
+    void (*answered)(const MskFenceDevice *device, MskDeviceWord word, const char *failure,
+                     int64_t took_us, void *data);
     void *answered_data;
     /* (out) (nullable) (transfer full) Set with the proof cut_off, see blocklist.h. Without it, the
      * blocklist proves nothing. */

@@ -35,7 +35,7 @@ OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, mas
               " masakari_c_placements, masakari_c_tombstones, masakari_c_host_readings,"
               " masakari_c_clock, masakari_c_instance_records, masakari_c_refused_reports,"
               " masakari_c_work, masakari_c_origins, masakari_c_storage_reports,"
-              " masakari_c_stranded, masakari_c_device_answers,"
+              " masakari_c_stranded, masakari_c_device_answers, masakari_c_device_power,"
               " masakari_c_wishes, masakari_c_stamps, masakari_c_cluster_views,"
               " masakari_c_monitors, masakari_c_checkers, masakari_c_acknowledgements,"
               " masakari_c_findings, masakari_c_tokens, masakari_c_runs,"

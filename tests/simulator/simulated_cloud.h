@@ -64,8 +64,9 @@ typedef struct SimHost {
     unsigned n_ordered_power_ons;
     char *control_attributes; /* (nullable) */
     SimFence fence;
-    bool is_behind_switch;     /* that restarts, and is back within storm_window */
-    bool has_wrong_device;     /* another host has it too, or it is another machine's */
+    bool is_behind_switch; /* that restarts, and is back within storm_window */
+    bool has_wrong_device; /* another host has it too, or it is another machine's */
+    bool has_slow_fence;
     unsigned n_fence_failures; /* so many runs of its agent fail first */
 
     /* For the properties: since when something is so, on sim_now_us(); 0: it is not. */

@@ -11,7 +11,8 @@
 #include "system/child_process.h"
 
 #define MAX_PROGRAMS 8
-#define SPARE        9 /* in the address of a machine that is no host, and is always off */
+#define SLOW_BMC_S   10u /* as ipmitool without a cipher suite */
+#define SPARE        9   /* in the address of a machine that is no host, and is always off */
 
 static struct {
     char *name;
@@ -153,11 +154,13 @@ boot(void *data)
 static MskFenceResult
 switch_power(const MskFenceAgentRun *run, SimHost *host)
 {
-    if (host->fence == SIM_FENCE_HANGS) {
+    unsigned takes_s = host->has_slow_fence ? SLOW_BMC_S : 1;
+
+    if (host->fence == SIM_FENCE_HANGS || takes_s > run->device->timeout_s) {
         hang(run);
         return MSK_FENCE_TIMEOUT;
     }
-    sim_sleep(SECOND);
+    sim_sleep(takes_s * SECOND);
     if (host->n_fence_failures > 0 || host->fence == SIM_FENCE_FAILS) {
         host->n_fence_failures -= host->n_fence_failures > 0 ? 1 : 0;
         return MSK_FENCE_ERROR;

@@ -305,6 +305,10 @@ happen_to_host(SimHost *host, const char *what)
         g_free(sim_report_host(host, false, sim_now_us()));
     } else if (strcmp(what, "fence-hangs") == 0 || strcmp(what, "fence-works") == 0) {
         host->fence = strcmp(what, "fence-hangs") == 0 ? SIM_FENCE_HANGS : SIM_FENCE_WORKS;
+    } else if (strcmp(what, "fence-slow") == 0) {
+        host->has_slow_fence = true;
+    } else if (strcmp(what, "fence-busy") == 0) {
+        host->n_fence_failures = 1;
     } else if (strcmp(what, "missed") == 0) {
         g_free(sim_report_host_missed(host));
     } else if (strcmp(what, "fails") == 0) {

@@ -12,7 +12,7 @@ typedef struct {
 
 struct MskAnswerLog {
     GMutex lock;
-    GHashTable *entries; /* by host and device */
+    GHashTable *entries; /* by host, device and word */
 };
 
 static void
@@ -44,7 +44,7 @@ msk_answer_log_free(MskAnswerLog *self)
 
 void
 msk_answer_log_add(MskAnswerLog *self, const char *host_uuid, const MskFenceDevice *device,
-                   MskDeviceWord word, const char *output)
+                   MskDeviceWord word, const char *output, int64_t took_us)
 {
     if (self == NULL) {
         return;
@@ -53,11 +53,12 @@ msk_answer_log_add(MskAnswerLog *self, const char *host_uuid, const MskFenceDevi
                                     .device = msk_fence_device_name(device),
                                     .is_bmc = msk_fence_agent_is_bmc(device->agent),
                                     .word = word,
-                                    .output = g_strdup(output)};
+                                    .output = g_strdup(output),
+                                    .took_us = took_us};
     const Entry entry = {g_memdup2(&answer, sizeof answer), {msk_now_us()}};
 
     g_mutex_lock(&self->lock);
-    g_hash_table_replace(self->entries, g_strconcat(host_uuid, answer.device, NULL),
+    g_hash_table_replace(self->entries, g_strdup_printf("%s %s %d", host_uuid, answer.device, word),
                          g_memdup2(&entry, sizeof entry));
     g_mutex_unlock(&self->lock);
 }
@@ -72,6 +73,15 @@ store_answers(const MskJob *job)
     msk_outage_log_add(job->context->outages, result, error);
 }
 
+static int
+oldest_first(const void *a, const void *b)
+{
+    MskRecordTime left = (*(MskDeviceAnswer *const *) a)->at;
+    MskRecordTime right = (*(MskDeviceAnswer *const *) b)->at;
+
+    return (int) msk_is_later(left, right) - (int) msk_is_later(right, left);
+}
+
 void
 msk_answer_log_start_job(MskAnswerLog *self, MskJobs *jobs, MskRecordTime now)
 {
@@ -84,15 +94,18 @@ msk_answer_log_start_job(MskAnswerLog *self, MskJobs *jobs, MskRecordTime now)
     void *value = NULL;
 
     g_mutex_lock(&self->lock);
+    int64_t now_mono_us = msk_now_us();
+
     g_hash_table_iter_init(&iter, self->entries);
     while (g_hash_table_iter_next(&iter, NULL, &value)) {
         Entry *entry = value;
 
-        entry->answer->at = msk_time_add(now, entry->at.mono_us - msk_now_us());
+        entry->answer->at = msk_time_add(now, entry->at.mono_us - now_mono_us);
         g_ptr_array_add(answers, g_steal_pointer(&entry->answer));
         g_hash_table_iter_remove(&iter);
     }
     g_mutex_unlock(&self->lock);
+    g_ptr_array_sort(answers, oldest_first);
     if (answers->len > 0) {
         msk_jobs_start(jobs, JOB, store_answers, g_steal_pointer(&answers),
                        (GDestroyNotify) g_ptr_array_unref);

@@ -209,7 +209,7 @@ update_uuid(const Round *self, const MskHost *host, MskFenceDevice *device)
 /* Only a power switch says "on" or "off". */
 static void
 note_answer(const MskRecoveryContext *context, const MskHost *host, const MskFenceDevice *device,
-            MskFenceResult result, const char *failure)
+            MskFenceResult result, const char *failure, int64_t took_us)
 {
     MskDeviceWord word = result == MSK_FENCE_DONE     ? MSK_SAID_ON
                          : result == MSK_FENCE_IS_OFF ? MSK_SAID_OFF
@@ -217,7 +217,7 @@ note_answer(const MskRecoveryContext *context, const MskHost *host, const MskFen
 
     if (msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF &&
         result != MSK_FENCE_NO_STATUS) {
-        msk_answer_log_add(context->answers, host->uuid, device, word, failure);
+        msk_answer_log_add(context->answers, host->uuid, device, word, failure, took_us);
     }
 }
 
@@ -244,7 +244,9 @@ check_device(const Round *self, const MskHostDevices *of, MskFenceDevice *device
     if (msk_store_device_check_begin(context->store, &check, NULL) != MSK_STORE_DONE) {
         return;
     }
+    int64_t began_us = msk_now_us();
     MskFenceResult result = query(self, host, device, &failure);
+    int64_t took_us = msk_now_us() - began_us;
     g_autofree char *mistake = msk_agent_options_find_mistake(self->options, device, host->name);
 
     if (switches_power && result == MSK_FENCE_DONE && check.trust != MSK_DEVICE_VERIFIED &&
@@ -260,7 +262,7 @@ check_device(const Round *self, const MskHostDevices *of, MskFenceDevice *device
     if (!msk_job_sleep(self->job, 0)) {
         return; /* the agent was killed */
     }
-    note_answer(context, host, device, result, failure);
+    note_answer(context, host, device, result, failure, took_us);
     if (failure != NULL && g_strcmp0(failure, device->failure) != 0) {
         log_error("%s; check the device, and its address, user name and password", failure);
     }

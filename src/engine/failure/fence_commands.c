@@ -181,20 +181,15 @@ has_checked_devices(const MskOperator *self, const MskHost *host)
 }
 
 static bool
-query_witness(const MskOperator *self, const MskHostRecord *status, MskFenceDevice *device,
+query_witness(const MskOperator *self, const MskHostRecord *status, const MskFenceDevice *device,
               char **ret_obstacle, GError **error)
 {
-    const MskFenceAgentRun run = {.directory = self->context->settings->fence_agents_dir,
-                                  .device = device,
-                                  .verb = MSK_FENCE_VERB_STATUS,
-                                  .cancel_fd = -1};
-    g_autofree char *path = g_build_filename(run.directory, device->agent, NULL);
+    g_autofree char *path =
+        g_build_filename(self->context->settings->fence_agents_dir, device->agent, NULL);
     g_autofree char *name = msk_fence_device_name(device);
     g_autofree char *host = msk_quoted(status->host->name);
     g_autofree char *said = NULL;
-
-    device->timeout_s = MIN(device->timeout_s, MSK_CONFIRM_QUERY_S);
-    MskFenceResult result = msk_fence_agent_run(&run, &said);
+    MskFenceResult result = msk_host_query_witness(self->context, status->host, device, &said);
 
     if (result == MSK_FENCE_DONE) {
         return msk_refuse(

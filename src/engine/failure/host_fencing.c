@@ -13,7 +13,7 @@
 #include "engine/host/liveness.h"
 #include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
-#include "fence/fence_agent.h"
+#include "fence/device_check.h"
 #include "fence/fence_host.h"
 #include "fence/fence_survey.h"
 #include "store/tables/host_rows.h"
@@ -22,6 +22,7 @@
 #include "base/log.h"
 
 #define RELEASE_TIMEOUT_S 6u /* the evacuation waits for that */
+#define BUSY_PAUSE_US     MSK_SECONDS(2)
 
 typedef struct {
     MskEvacuation *evacuation;
@@ -204,26 +205,25 @@ typedef struct {
 } Asked;
 
 static void
-note_answer(const MskFenceDevice *device, MskFencePower power, const char *failure, void *data)
+note_answer(const MskFenceDevice *device, MskDeviceWord word, const char *failure, int64_t took_us,
+            void *data)
 {
-    static const MskDeviceWord words[] = {[MSK_FENCE_POWER_UNKNOWN] = MSK_SAID_NOTHING,
-                                          [MSK_FENCE_POWER_ON] = MSK_SAID_ON,
-                                          [MSK_FENCE_POWER_OFF] = MSK_SAID_OFF};
     const Asked *self = data;
 
-    msk_answer_log_add(self->log, self->host->uuid, device, words[power], failure);
+    msk_answer_log_add(self->log, self->host->uuid, device, word, failure, took_us);
 }
 
 /* An agent that was killed says nothing about its device. */
 static void
-note_answer_unless_cancelled(const MskFenceDevice *device, MskFencePower power, const char *failure,
-                             void *data)
+note_answer_unless_cancelled(const MskFenceDevice *device, MskDeviceWord word, const char *failure,
+                             int64_t took_us, void *data)
 {
     const Fencing *self = data;
     const MskRecovery *recovery = self->evacuation->recovery;
 
     if (!self->is_cancelled) {
-        note_answer(device, power, failure, &(Asked){recovery->context->answers, recovery->host});
+        note_answer(device, word, failure, took_us,
+                    &(Asked){recovery->context->answers, recovery->host});
     }
 }
 
@@ -460,18 +460,52 @@ find_witness(const MskFencePlan *plan)
     return n_switches == 1 ? found : NULL;
 }
 
-static bool
-says_on(const MskRecoveryContext *context, const MskFenceDevice *witness, unsigned timeout_s)
+/* If the database fails, the device counts as one that has never answered. */
+static MskLastPower
+last_power_of(const MskRecoveryContext *context, const MskHost *host, const MskFenceDevice *device)
+{
+    g_autofree char *name = msk_fence_device_name(device);
+    MskLastPower last = {0};
+
+    return msk_store_last_power(context->store, host->uuid, name, &last, NULL) == MSK_STORE_DONE
+               ? last
+               : (MskLastPower){0};
+}
+
+static MskFenceResult
+query_within(const MskRecoveryContext *context, const MskFenceDevice *witness, unsigned timeout_s,
+             char **ret_said)
 {
     g_autoptr(MskFenceDevice) device = msk_fence_device_copy(witness);
     const MskFenceAgentRun run = {.directory = context->settings->fence_agents_dir,
                                   .device = device,
                                   .verb = MSK_FENCE_VERB_STATUS,
                                   .cancel_fd = -1};
-    g_autofree char *said = NULL;
 
     device->timeout_s = MIN(device->timeout_s, timeout_s);
-    return msk_fence_agent_run(&run, &said) == MSK_FENCE_DONE;
+    return msk_fence_agent_run(&run, ret_said);
+}
+
+/* Many BMCs serve one session at a time, and an engine may be querying this one right now. */
+MskFenceResult
+msk_host_query_witness(const MskRecoveryContext *context, const MskHost *host,
+                       const MskFenceDevice *witness, char **ret_said)
+{
+    MskLastPower before = last_power_of(context, host, witness);
+    unsigned timeout_s = msk_fence_patience_s(before.usual_us, MSK_CONFIRM_QUERY_S);
+    MskFenceResult result = query_within(context, witness, timeout_s, ret_said);
+
+    if (result == MSK_FENCE_ERROR && before.word != MSK_SAID_NOTHING &&
+        sleep_between_queries(BUSY_PAUSE_US, NULL)) {
+        g_free(*ret_said);
+        result = query_within(context, witness, timeout_s, ret_said);
+    }
+    if (result == MSK_FENCE_DONE || result == MSK_FENCE_IS_OFF) {
+        return result;
+    }
+    MskLastPower after = last_power_of(context, host, witness);
+
+    return after.word == MSK_SAID_ON && msk_is_later(after.at, before.at) ? MSK_FENCE_DONE : result;
 }
 
 char *
@@ -481,8 +515,14 @@ msk_host_contradict_off(const MskRecoveryContext *context, const MskHost *host)
     g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, host, false, NULL);
     const MskFenceDevice *witness = plan != NULL ? find_witness(plan) : NULL;
 
-    if (witness == NULL || witness->distrust != NULL ||
-        !says_on(context, witness, MSK_COMPARE_PROOF_S)) {
+    if (witness == NULL || witness->distrust != NULL) {
+        return NULL;
+    }
+    unsigned timeout_s =
+        msk_fence_patience_s(last_power_of(context, host, witness).usual_us, MSK_COMPARE_PROOF_S);
+    g_autofree char *said = NULL;
+
+    if (query_within(context, witness, timeout_s, &said) != MSK_FENCE_DONE) {
         return NULL;
     }
     g_autofree char *name = msk_fence_device_name(witness);
@@ -517,6 +557,8 @@ msk_host_witness_says_on(const MskRecoveryContext *context, const MskHost *host)
 {
     g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, host, false, NULL); /* as above */
     const MskFenceDevice *witness = plan != NULL ? msk_find_power_witness(plan) : NULL;
+    g_autofree char *said = NULL;
 
-    return witness != NULL && says_on(context, witness, MSK_CONFIRM_QUERY_S);
+    return witness != NULL &&
+           msk_host_query_witness(context, host, witness, &said) == MSK_FENCE_DONE;
 }

@@ -49,7 +49,7 @@ bool msk_check_confirmable(const MskHostRecord *status, GError **error);
  *  Nova that can take 20 s. */
 bool msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GError **error);
 /**
- * msk_check_no_power: queries the host's verified BMC, or its only device, for up to 5 s. Only the
+ * msk_check_no_power: queries the host's verified BMC, or its only device, for seconds. Only the
  * answer "on" is a refusal, because the confirmation is meant for a device that is dead.
  * @ret_obstacle: (out) (transfer full) set if this process lacks the devices or their agent.
  */

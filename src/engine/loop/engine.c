@@ -500,9 +500,7 @@ take_next_steps(MskEngine *self)
     if (!check(self, result, error)) {
         return false;
     }
-    if (informs_views(self)) {
-        msk_answer_log_start_job(self->context.answers, self->jobs, overview.now);
-    }
+    msk_answer_log_start_job(self->context.answers, self->jobs, overview.now);
     for (unsigned i = 0; i < overview.troubled->len; i++) {
         const MskHostRecord *host = g_ptr_array_index(overview.troubled, i);
 

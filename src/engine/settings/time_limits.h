@@ -93,7 +93,7 @@
 #define MSK_CHECK_AGAIN_US MSK_SECONDS(60)
 /* The devices file is read this often, and a round of checks begins no new one after this time. */
 #define MSK_DEVICE_ROUND_US MSK_SECONDS(10)
-/* A monitor's proof is compared with the host's device for no longer; most BMCs answer by then. */
+/* A monitor's proof is compared with the host's device for so long, unless that is a slow one. */
 #define MSK_COMPARE_PROOF_S 2u
 /* The backend is polled this often for hosts that have fallen silent. */
 #define MSK_SILENCE_POLL_US MSK_SECONDS(4)

@@ -17,7 +17,7 @@
 #include "store/records/pauses.h"
 
 #define ENGINE_POLL_US 100000u
-#define ENGINE_WAIT_US (10 * G_TIME_SPAN_SECOND) /* its poll, and its query of a dead BMC */
+#define ENGINE_WAIT_US (5 * G_TIME_SPAN_SECOND) /* beside the time of its queries */
 
 /* Says when something keeps the engines from carrying out the command. */
 static bool
@@ -79,17 +79,14 @@ say_power(MskOperation *op, const MskOperator *who, const MskHost *host)
         return false;
     }
     g_autofree char *name = msk_fence_device_name(device);
-    g_autofree char *failure = NULL;
-
-    device->timeout_s = MIN(device->timeout_s, MSK_CONFIRM_QUERY_S);
-    MskFenceResult result = msk_fence_device_query(
-        device, host->name, who->context->settings->fence_agents_dir, -1, &failure);
+    g_autofree char *said = NULL;
+    MskFenceResult result = msk_host_query_witness(who->context, host, device, &said);
     bool has_answered = result == MSK_FENCE_DONE || result == MSK_FENCE_IS_OFF;
 
     if (has_answered) {
         msk_operation_say(op, "Host %s: %s says \"%s\" now.", host->name, name,
                           result == MSK_FENCE_DONE ? "on" : "off");
-    } else if (failure != NULL) {
+    } else {
         msk_operation_say(op, "Warning: %s does not answer, so it probably cannot power %s off.",
                           name, host->name);
     }
@@ -200,7 +197,15 @@ query_through_engine(const MskOperation *op, const MskHost *host, GError **error
         json_pack("{s:s, s:b, s:b}", "host", host->uuid, "dry_run", true, "only_power", true);
     MskOperation query = *op;
     g_autofree char *id = NULL;
-    int64_t deadline_us = msk_now_us() + ENGINE_WAIT_US;
+    MskLastPower slowest = {0};
+
+    if (msk_store_last_power(op->store, host->uuid, NULL, &slowest, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    int64_t n_queries = slowest.word != MSK_SAID_NOTHING ? 2 : 1; /* see msk_host_query_witness() */
+    int64_t query_us =
+        msk_fence_patience_s(slowest.usual_us, MSK_CONFIRM_QUERY_S) * G_TIME_SPAN_SECOND;
+    int64_t deadline_us = msk_now_us() + ENGINE_WAIT_US + n_queries * query_us;
 
     query.arguments = arguments;
     if (!msk_delegate(&query, &id, error)) {

@@ -13,6 +13,7 @@
 
 #include "checks/next_steps.h"
 #include "operate/history/history.h"
+#include "store/records/device_answers.h"
 #include "store/records/findings.h"
 
 /* The first values are those of MskCondition. */

@@ -102,9 +102,10 @@ is_of_device(const void *answer, const void *name)
 static void
 add_devices(MskIncidentHost *self, const MskIncidentHostFacts *facts)
 {
-    static const char *const words[] = {[MSK_SAID_NOTHING] = "failed to answer",
-                                        [MSK_SAID_ON] = "said \"on\"",
-                                        [MSK_SAID_OFF] = "said \"off\""};
+    static const char *const words[] = {
+        [MSK_SAID_NOTHING] = "failed to answer", [MSK_SAID_ON] = "said \"on\"",
+        [MSK_SAID_OFF] = "said \"off\"",         [MSK_SAID_NO] = "failed to switch the power",
+        [MSK_SAID_ON_EARLIER] = "said \"on\"",   [MSK_SAID_OFF_EARLIER] = "said \"off\""};
 
     for (unsigned i = 0; i < facts->answers->len; i++) {
         const MskDeviceAnswer *answer = g_ptr_array_index(facts->answers, i);

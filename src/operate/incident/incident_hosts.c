@@ -46,6 +46,24 @@ are_devices_silent(const MskIncidentHostFacts *facts)
            !has_said(facts, MSK_SAID_OFF);
 }
 
+/* Such as a BMC whose account may only read. */
+static bool
+is_power_off_refused(const MskHostRecord *record, const MskIncidentHostFacts *facts)
+{
+    for (unsigned i = 0; record->evidence.proof_kind == NULL && i < facts->answers->len; i++) {
+        const MskDeviceAnswer *refusal = g_ptr_array_index(facts->answers, i);
+
+        for (unsigned k = 0; refusal->word == MSK_SAID_NO && k < facts->answers->len; k++) {
+            const MskDeviceAnswer *last = g_ptr_array_index(facts->answers, k);
+
+            if (last->word == MSK_SAID_ON && g_str_equal(last->device, refusal->device)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static Outlook
 await_proof(const MskHostRecord *record, const MskIncidentHostFacts *facts, MskRecordTime now)
 {
@@ -68,6 +86,12 @@ await_proof(const MskHostRecord *record, const MskIncidentHostFacts *facts, MskR
         return (Outlook){"The engine evacuates nothing without proof that the host is off, and no "
                          "fence device answers.",
                          .needs_operator = !is_fenced || is_late};
+    }
+    if (is_power_off_refused(record, facts)) {
+        return (Outlook){
+            "Its fence device says \"on\", but does not power it off. The engine keeps "
+            "trying, and evacuates nothing until the host is off.",
+            .needs_operator = !is_fenced || is_late};
     }
     if (is_fenced) {
         return (Outlook){"The engine makes sure that it is off, and then evacuates it.",
@@ -299,7 +323,8 @@ read_steps(MskIncidentHost *self, const MskIncidentHostFacts *facts,
                           .overview = &sources->history->overview,
                           .devices = facts->devices,
                           .boot_warning = boot_warning,
-                          .is_device_silent = are_devices_silent(facts)};
+                          .is_device_silent = are_devices_silent(facts),
+                          .is_power_off_refused = is_power_off_refused(self->record, facts)};
 
     if (facts->down != NULL && facts->down->stored != NULL) {
         add_proposals(self, sources, facts->down->stored, &known);
@@ -332,7 +357,8 @@ read_facts(const MskHostRecord *record, MskIncidentSources *sources, MskIncident
     }
     if ((sources->devices == NULL &&
          msk_store_host_devices(sources->store, &sources->devices, error) != MSK_STORE_DONE) ||
-        msk_store_device_answers(sources->store, uuid, &ret->answers, error) != MSK_STORE_DONE) {
+        msk_store_all_device_answers(sources->store, uuid, &ret->answers, error) !=
+            MSK_STORE_DONE) {
         return false;
     }
     const char *devices = g_hash_table_lookup(sources->devices, uuid);
@@ -353,7 +379,8 @@ power_of(const MskHostRecord *record, const MskIncidentHostFacts *facts)
 {
     MskProof proof = msk_host_proof(record);
 
-    if (msk_host_is_alive(record) || (msk_host_had_power(record) && !are_devices_silent(facts))) {
+    if (msk_host_is_alive(record) || is_power_off_refused(record, facts) ||
+        (msk_host_had_power(record) && !are_devices_silent(facts))) {
         return MSK_SAID_ON;
     }
     return msk_proof_stays_off(&proof) ? MSK_SAID_OFF : MSK_SAID_NOTHING;

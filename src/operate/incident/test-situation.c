@@ -5,6 +5,7 @@
 #include "engine/host/liveness.h"
 #include "operate/views/view.h"
 #include "program/options.h"
+#include "store/records/device_answers.h"
 #include "store/records/event_rows.h"
 #include "store/records/findings.h"
 #include "store/records/stored_forecast.h"
@@ -190,7 +191,7 @@ answer(const Site *self, MskDeviceWord word, MskRecordTime at)
     g_autoptr(GPtrArray) answers = g_ptr_array_new();
     char device[] = "fence_ipmilan bmc1";
 
-    g_ptr_array_add(answers, &(MskDeviceAnswer){self->h1->uuid, device, true, word, NULL, at});
+    g_ptr_array_add(answers, &(MskDeviceAnswer){self->h1->uuid, device, true, word, NULL, at, 0});
     ASSERT_DONE(msk_store_device_answers_put(self->store, answers, error));
 }
 
@@ -286,6 +287,29 @@ test_a_host_dies_with_its_bmc(Site *self, G_GNUC_UNUSED const void *data)
                     "1 instance fits on no other host: 'db \xf0\x9f\x90\xa7'.");
     expect_incident(self, "counts.will_lose_disk", "2");
     expect_incident(self, "hosts.0.evidence.2.text", "Its BMC failed to answer");
+    expect_incident(self, "hosts.0.steps.1.action.command", "host confirm-off");
+}
+
+static void
+test_a_bmc_says_on_and_refuses_off(Site *self, G_GNUC_UNUSED const void *data)
+{
+    MskRecordTime at = enter(self, self->h1, (Stage){MSK_HOST_FENCING, .gate = "fencing"});
+
+    list_h1(self, at);
+    answer(self, MSK_SAID_ON, at);
+    answer(self, MSK_SAID_NO, msk_time_add(at, 1));
+    expect_incident(self, "state", "needs_operator");
+    expect_incident(self, "hosts.0.power", "on");
+    expect_incident(self, "hosts.0.evidence.2.text", "Its BMC said \"on\"");
+    expect_incident(self, "hosts.0.evidence.3.text", "Its BMC failed to switch the power");
+    expect_incident(self, "hosts.0.steps.0.label", "Let the fence device power the host off");
+    expect_incident(self, "hosts.0.steps.1.label", "Start maintenance");
+
+    /* The operator has pulled the plugs. */
+    answer(self, MSK_SAID_NOTHING, msk_time_add(at, 2));
+    answer(self, MSK_SAID_NO, msk_time_add(at, 3));
+    expect_incident(self, "hosts.0.evidence.2.text", "Its BMC said \"on\"");
+    expect_incident(self, "hosts.0.evidence.3.text", "Its BMC failed to answer");
     expect_incident(self, "hosts.0.steps.1.action.command", "host confirm-off");
 }
 
@@ -434,6 +458,7 @@ main(int argc, char **argv)
     g_test_init(&argc, &argv, NULL);
     ADD(a_host_dies_with_its_bmc);
     ADD(the_first_query_needs_nobody);
+    ADD(a_bmc_says_on_and_refuses_off);
     ADD(a_host_with_power_is_unreachable);
     ADD(the_last_forecast_stands_in_for_the_list);
     ADD(events_update_the_list);

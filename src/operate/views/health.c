@@ -4,8 +4,8 @@
 
 #include "operate/views/monitors.h"
 #include "store/records/claims.h"
+#include "store/records/device_answers.h"
 #include "store/records/host_devices.h"
-#include "store/records/stranded.h"
 #include "store/tables/host_rows.h"
 
 #include <string.h>

@@ -2,6 +2,7 @@
 #include "store/db/store_private.h"
 
 #include "store/records/claims.h"
+#include "store/records/device_answers.h"
 #include "store/records/device_checks.h"
 #include "store/records/event_rows.h"
 #include "store/records/findings.h"
@@ -776,6 +777,33 @@ begin_device_check(World *self, GError **error)
 }
 
 static MskStoreResult
+put_device_answer(World *self, GError **error)
+{
+    char device[] = "bmc";
+    g_autoptr(GPtrArray) answers = g_ptr_array_new();
+    MskDeviceAnswer answer = {.host_uuid = self->host->uuid, .device = device, .word = MSK_SAID_ON};
+
+    g_ptr_array_add(answers, &answer);
+    return msk_store_device_answers_put(self->store, answers, error);
+}
+
+static MskStoreResult
+list_device_answers(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) list = NULL;
+
+    return msk_store_all_device_answers(self->store, self->host->uuid, &list, error);
+}
+
+static MskStoreResult
+read_last_power(World *self, GError **error)
+{
+    MskLastPower last;
+
+    return msk_store_last_power(self->store, self->host->uuid, "bmc", &last, error);
+}
+
+static MskStoreResult
 forget_device_check(World *self, GError **error)
 {
     return msk_store_device_check_forget(self->store, &self->device_check, error);
@@ -918,6 +946,9 @@ static const struct {
     {"stuck_messages", read_stuck_messages},
     {"message_claim", claim_message},
     {"message_end", end_message},
+    {"device_answers_put", put_device_answer},
+    {"all_device_answers", list_device_answers},
+    {"last_power", read_last_power},
     {"device_checks", list_device_checks},
     {"device_check_begin", begin_device_check},
     {"device_check_end", end_device_check},

@@ -60,6 +60,7 @@ static const struct {
       {"masakari_c_stranded", "host_uuid"},
       {"masakari_c_start_queue", "host_uuid"},
       {"masakari_c_device_answers", "host_uuid"},
+      {"masakari_c_device_power", "host_uuid"},
       {"masakari_c_reboots", "host_uuid"},
       {"masakari_c_observations", "host_uuid"},
       {"masakari_c_work", "host_uuid"},

@@ -25,8 +25,6 @@ read_work(MskDb *db, void *data, GError **error)
     return self->rows != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
-/* ---- instances --------------------------------------------------------------------------- */
-
 static void
 free_instance(void *data)
 {
@@ -210,80 +208,4 @@ msk_store_stranded_replace(MskStore *self, const char *host_uuid, const MskStran
     g_autofree char *text = json_dumps(instances, JSON_COMPACT | JSON_ENSURE_ASCII);
 
     return msk_store_write(self, replace_work, &(Replacement){host_uuid, list, text}, error);
-}
-
-/* ---- fence devices ----------------------------------------------------------------------- */
-
-#define ANSWER_COLUMNS "host_uuid, device, is_bmc, word, output, answered_at"
-
-void
-msk_device_answer_free(MskDeviceAnswer *self)
-{
-    g_free(self->host_uuid);
-    g_free(self->device);
-    g_free(self->output);
-    g_free(self);
-}
-
-static void *
-read_answer(MskDbStatement *row)
-{
-    int64_t word = msk_db_int(row, 3);
-    const MskDeviceAnswer answer = {
-        .host_uuid = msk_db_dup(row, 0),
-        .device = msk_db_dup(row, 1),
-        .is_bmc = msk_db_int(row, 2) != 0,
-        .word =
-            word == MSK_SAID_ON || word == MSK_SAID_OFF ? (MskDeviceWord) word : MSK_SAID_NOTHING,
-        .output = msk_db_dup(row, 4),
-        .at = {msk_db_int(row, 5)},
-    };
-
-    return g_memdup2(&answer, sizeof answer);
-}
-
-MskStoreResult
-msk_store_device_answers(MskStore *self, const char *host_uuid, GPtrArray **ret, GError **error)
-{
-    Query query = {host_uuid != NULL
-                       ? "SELECT " ANSWER_COLUMNS
-                         " FROM masakari_c_device_answers WHERE host_uuid = ? ORDER BY device"
-                       : "SELECT " ANSWER_COLUMNS
-                         " FROM masakari_c_device_answers WHERE host_uuid <> ?",
-                   host_uuid != NULL ? host_uuid : "", read_answer,
-                   (GDestroyNotify) msk_device_answer_free, NULL};
-    MskStoreResult result = msk_store_look(self, read_work, &query, error);
-    g_autoptr(GPtrArray) rows = query.rows;
-
-    if (result == MSK_STORE_DONE) {
-        *ret = g_steal_pointer(&rows);
-    }
-    return result;
-}
-
-static MskStoreResult
-put_work(MskDb *db, void *data, GError **error)
-{
-    const GPtrArray *answers = data;
-
-    for (unsigned i = 0; i < answers->len; i++) {
-        const MskDeviceAnswer *one = g_ptr_array_index(answers, i);
-
-        if (!msk_db_run(db,
-                        "REPLACE INTO masakari_c_device_answers (" ANSWER_COLUMNS
-                        ") VALUES (?, ?, ?, ?, ?, ?)",
-                        MSK_DB_ARGS(MSK_DB_T(one->host_uuid), MSK_DB_NAME(one->device),
-                                    MSK_DB_I(one->is_bmc), MSK_DB_I(one->word),
-                                    MSK_DB_PROSE(one->output), MSK_DB_I(one->at.us)),
-                        NULL, error)) {
-            return MSK_STORE_FAILED;
-        }
-    }
-    return MSK_STORE_DONE;
-}
-
-MskStoreResult
-msk_store_device_answers_put(MskStore *self, GPtrArray *answers, GError **error)
-{
-    return msk_store_write(self, put_work, answers, error);
 }

@@ -2,11 +2,8 @@
 #pragma once
 
 /*
- * stranded: what the engines have learnt about a host in trouble, for views that read only the
- * database. No recovery decides anything by it.
- *
- *   masakari_c_stranded        the last list of the host's instances, with their forecast
- *   masakari_c_device_answers  what each of its fence devices has last said about its power
+ * stranded: the table masakari_c_stranded, with the last list of the instances of a host in trouble
+ * and their forecast, for views that read only the database. No recovery decides anything by it.
  *
  * A row stays until the host's next failure replaces it, so a reader has to check its time.
  */
@@ -58,25 +55,3 @@ MskStoreResult msk_store_read_stranded(MskDb *db, const char *host_uuid, MskStra
 MskStoreResult msk_store_stranded_replace(MskStore *self, const char *host_uuid,
                                           const MskStrandedList *list,
                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
-
-/* The numbers are stored. */
-typedef enum { MSK_SAID_NOTHING, MSK_SAID_ON, MSK_SAID_OFF } MskDeviceWord;
-
-typedef struct {
-    char *host_uuid;
-    char *device; /* of msk_fence_device_name() */
-    bool is_bmc;
-    MskDeviceWord word;
-    char *output; /* (nullable) of an agent that has failed */
-    MskRecordTime at;
-} MskDeviceAnswer;
-
-void msk_device_answer_free(MskDeviceAnswer *self);
-
-/** msk_store_device_answers: @host_uuid: (nullable) NULL for all hosts.
- *  @ret: (out) (element-type MskDeviceAnswer) Returns: DONE. */
-MskStoreResult msk_store_device_answers(MskStore *self, const char *host_uuid, GPtrArray **ret,
-                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
-/** msk_store_device_answers_put: @answers: (element-type MskDeviceAnswer) Returns: DONE. */
-MskStoreResult msk_store_device_answers_put(MskStore *self, GPtrArray *answers,
-                                            GError **error) G_GNUC_WARN_UNUSED_RESULT;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/records/device_answers.h"
 #include "store/records/device_checks.h"
 #include "store/test_fixture.h"
 
@@ -85,6 +86,39 @@ test_the_later_check_counts(World *self, G_GNUC_UNUSED const void *data)
     g_assert_cmpuint(left->len, ==, 0);
 }
 
+static MskLastPower
+tell(World *self, MskDeviceWord word, int64_t at_us, int64_t took_us)
+{
+    g_autoptr(GPtrArray) answers = g_ptr_array_new();
+    MskDeviceAnswer answer = {self->host->uuid, self->device, true, word, NULL, {at_us}, took_us};
+    MskLastPower last = {0};
+
+    g_ptr_array_add(answers, &answer);
+    ASSERT_DONE(msk_store_device_answers_put(self->fixture.store, answers, error));
+    ASSERT_DONE(
+        msk_store_last_power(self->fixture.store, self->host->uuid, self->device, &last, error));
+    return last;
+}
+
+static void
+test_no_failure_replaces_the_power(World *self, G_GNUC_UNUSED const void *data)
+{
+    static const MskDeviceWord words[] = {MSK_SAID_ON_EARLIER, MSK_SAID_NOTHING, MSK_SAID_NO};
+    g_autoptr(GPtrArray) all = NULL;
+
+    g_assert_cmpint(tell(self, MSK_SAID_NOTHING, 1, 60).word, ==, MSK_SAID_NOTHING);
+    g_assert_cmpint(tell(self, MSK_SAID_OFF, 2, 1).usual_us, ==, 1);
+    g_assert_cmpint(tell(self, MSK_SAID_ON, 3, 8).usual_us, ==, 8);
+    g_assert_cmpint(tell(self, MSK_SAID_ON, 4, 4).usual_us, ==, 7);
+    g_assert_cmpint(tell(self, MSK_SAID_NOTHING, 5, 60).usual_us, ==, 7);
+    g_assert_cmpint(tell(self, MSK_SAID_NO, 6, 0).at.us, ==, 4);
+    ASSERT_DONE(msk_store_all_device_answers(self->fixture.store, self->host->uuid, &all, error));
+    g_assert_cmpuint(all->len, ==, G_N_ELEMENTS(words));
+    for (size_t i = 0; i < G_N_ELEMENTS(words); i++) {
+        g_assert_cmpint(((const MskDeviceAnswer *) all->pdata[i])->word, ==, words[i]);
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -93,5 +127,7 @@ main(int argc, char **argv)
                test_one_engine_checks, tear_down);
     g_test_add("/device_checks/the_later_check_counts", World, NULL, set_up,
                test_the_later_check_counts, tear_down);
+    g_test_add("/device_checks/no_failure_replaces_the_power", World, NULL, set_up,
+               test_no_failure_replaces_the_power, tear_down);
     return g_test_run();
 }

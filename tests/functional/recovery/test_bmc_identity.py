@@ -2,7 +2,6 @@
 """A wrong BMC is found by its UUID before it is used: with Debian's fence_ipmilan against ipmi_sim,
 and its fence_redfish against a model. src/fence/test-identity.c has the rules."""
 import contextlib
-import itertools
 import sqlite3
 import subprocess
 import uuid
@@ -13,60 +12,11 @@ from kit.host import environment, wait_until
 from kit.pacemaker.fencing import Machine, write_devices
 from kit.product.doctor import doctor, one
 from kit.product.fenced_site import check_untouched, checking_engine, living_host, run, wait_finding
-from kit.product.ops import Ops
+from kit.product.rack import OUR_CLIENT, UUIDS, Rack, check_in, script, wait_device, without_engine
 from kit.product.trial import CountingNova, Trial
-from kit.servers import pki
-from kit.servers.bmc import PASSWORD, Bmc, Chassis
-from kit.servers.redfish import SYSTEMS, RedfishBmc
+from kit.servers.bmc import PASSWORD
+from kit.servers.redfish import SYSTEMS
 from kit.services import free_port, program
-
-UUIDS = {f"cmp{n}": f"4c4c4544-0031-3510-8052-b4c04f4e000{n}" for n in (1, 2, 3)}
-OUR_CLIENT = "masakari-c"
-COUNTER = itertools.count(1)
-
-
-class Rack(contextlib.ExitStack):
-    """Makes BMCs for a site, which gets Debian's agents."""
-
-    def __init__(self, site):
-        super().__init__()
-        self.dir = site.services.dir
-        self.authority = pki.Authority(self.dir / "pki")
-        for agent in ("fence_ipmilan", "fence_redfish"):
-            (site.agents.dir / agent).symlink_to(f"/usr/sbin/{agent}")
-
-    def ipmi(self, machine, **place):
-        off = []
-        chassis = Chassis(lambda: not off, lambda: off.append(True), off.clear)
-        return self.enter_context(
-            Bmc(self.dir / f"bmc{next(COUNTER)}", chassis, uuid=machine, **place))
-
-    def redfish(self, *machines):
-        return self.enter_context(RedfishBmc(self.authority.issue("bmc"), *machines))
-
-
-def check_in(site, counter=None, **uuids):
-    for host, machine in uuids.items():
-        site.rest.post("/check-ins", {"check_in": {
-            "kind": "instancemonitor", "hostname": host, "machine": host, "boot": "first",
-            "counter": counter or next(COUNTER), "interval": 3600, "system_uuid": machine}})
-
-
-def wait_device(site, host, **values):
-    Ops(site.rest).until(f"hosts/{host}", lambda answer: any(
-        values.items() <= device.items() for device in answer["host"]["fence_devices"]))
-
-
-def without_engine(site):
-    site.segment_of("auto", *UUIDS)
-    check_in(site, **UUIDS)
-
-
-def script(path, text):
-    path.unlink(missing_ok=True)
-    path.write_text(f"#!/bin/sh\n{text}\n")
-    path.chmod(0o755)
-    return path
 
 
 @pytest.mark.parametrize("kind", [Rack.ipmi, pytest.param(Rack.redfish, marks=pytest.mark.full)])

@@ -8,6 +8,12 @@
 
 ipmi_sim passes each chassis command to a program, which passes it on to the Chassis of the test.
 Several BMCs can share a port, each on an address of its own in 127.0.0.0/8.
+These attributes give it the traits of real ones, and can be changed at any time:
+
+    n_busy = 1                   so many of the next chassis commands fail
+    is_read_only = True          it refuses to switch the power
+
+With device(is_slow=True), each run of the agent takes ten seconds.
 """
 import contextlib
 import pathlib
@@ -84,6 +90,8 @@ class Bmc:
         self.address = address
         self.port = port or free_port()
         self.commands: list[Command] = []
+        self.n_busy = 0
+        self.is_read_only = False
         self._chassis = chassis
         self._listener = socket.socket(socket.AF_UNIX)
         self._process = f"/proc/{beside or 'self'}"
@@ -126,11 +134,11 @@ class Bmc:
             self._listener.shutdown(socket.SHUT_RDWR)  # ends the thread that accepts
         self._listener.close()
 
-    def device(self) -> dict[str, object]:
+    def device(self, is_slow: bool = False) -> dict[str, object]:
         """Its section of fencing.conf."""
         # Without a cipher, ipmitool spends seconds on a request that ipmi_sim does not answer.
         return {"agent": AGENT, "ip": self.address, "ipport": self.port, "username": USER,
-                "password": PASSWORD, "lanplus": 1, "cipher": 3}
+                "password": PASSWORD, "lanplus": 1} | ({} if is_slow else {"cipher": 3})
 
     def run_agent(self, action: str) -> int:
         """Runs fence_ipmilan as an operator would, and returns its exit status."""
@@ -161,13 +169,16 @@ class Bmc:
                         peer.sendall(f"{answer}\n".encode())
 
     def _execute(self, name: str) -> str | None:
-        """The answer for ipmi_sim, or None for a command that the chassis does not have."""
+        """The answer for ipmi_sim, or None for a command that fails."""
         self.commands.append(Command(time.time(), name))
         with open(self.dir / "log" / "bmc.log", "a", encoding="utf-8") as log:
             log.write(f"{time.strftime('%F %T')} {name}\n")
+        if self.n_busy > 0:
+            self.n_busy -= 1
+            return None
         if name == "status":
             return f"power:{int(self._chassis.is_on())}"
-        if name not in ("off", "on"):
+        if name not in ("off", "on") or self.is_read_only:
             return None
         if (name == "on") != self._chassis.is_on():
             (self._chassis.power_on if name == "on" else self._chassis.power_off)()

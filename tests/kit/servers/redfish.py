@@ -6,6 +6,12 @@
         bmc.switched()                               # ["off"]: the power commands so far
 
 It has a system for each UUID that it is given, and redirects its root to a path with a slash.
+These attributes give it the traits of real ones, and can be changed at any time:
+
+    takes_s = 2                  each answer takes that long
+    n_busy = 1                   so many of the next requests get the status 503
+    is_read_only = True          the account may not switch the power
+    baseboards = {"HGX": uuid}   further systems, listed last, that say "On" and have no actions
 """
 import base64
 import http.server
@@ -13,6 +19,7 @@ import json
 import pathlib
 import ssl
 import threading
+import time
 
 from kit.servers.bmc import PASSWORD, USER
 
@@ -34,6 +41,10 @@ class RedfishBmc(http.server.ThreadingHTTPServer):
         self.clients: list[str] = []
         self.refused: str | None = None
         self.resets: list[str] = []
+        self.takes_s: float = 0
+        self.n_busy = 0
+        self.is_read_only = False
+        self.baseboards: dict[str, str] = {}
 
     def __enter__(self) -> "RedfishBmc":
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
@@ -42,6 +53,9 @@ class RedfishBmc(http.server.ThreadingHTTPServer):
     def __exit__(self, *_: object) -> None:
         self.shutdown()
         self.server_close()
+
+    def handle_error(self, *_: object) -> None:
+        """An agent that is killed leaves its connection."""
 
     def device(self) -> dict[str, object]:
         """Its section of fencing.conf."""
@@ -58,6 +72,8 @@ class RedfishBmc(http.server.ThreadingHTTPServer):
             "UUID": uuid, "PowerState": "Off" if self.resets[-1:] == ["ForceOff"] else "On",
             "Actions": {"#ComputerSystem.Reset": {"target": f"{SYSTEMS}/{number}/reset"}}}
             for number, uuid in enumerate(self.uuids, 1)}
+        systems |= {f"{SYSTEMS}/{name}": {"UUID": uuid, "PowerState": "On"}
+                    for name, uuid in self.baseboards.items()}
         return {"/redfish/v1/": {"Systems": {"@odata.id": SYSTEMS}},
                 SYSTEMS: {"Members": [{"@odata.id": path} for path in systems]}, **systems}
 
@@ -70,6 +86,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         resource = self.server.resources().get(self.path)
         if self.headers["Authorization"] != LOGIN:
             self._answer(401)
+        elif self.server.n_busy > 0:
+            self.server.n_busy -= 1
+            self._answer(503)
         elif self.headers["User-Agent"] == self.server.refused:
             self._answer(503)
         elif self.path == "/redfish/v1":
@@ -79,10 +98,12 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        self.server.resets.append(body["ResetType"])
-        self._answer(200)
+        if not self.server.is_read_only:
+            self.server.resets.append(body["ResetType"])
+        self._answer(403 if self.server.is_read_only else 200)
 
     def _answer(self, status: int, body: object = None, **headers: str) -> None:
+        time.sleep(self.server.takes_s)
         text = json.dumps(body or {}).encode()
         self.send_response(status)
         for name, value in {"Content-Length": str(len(text)), **headers}.items():
