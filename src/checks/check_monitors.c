@@ -150,7 +150,9 @@ tell_problem(const Subject *self, MskProblemKind problem_kind, MskFindingKind ki
     MskAbout found = about(self, kind);
 
     if (problem != NULL) {
-        found.lapse = kind != MSK_FOUND_DISK_FULL ? self->lapse : MSK_LAPSE_NONE;
+        bool still_reports = kind == MSK_FOUND_DISK_FULL || kind == MSK_FOUND_CLUSTER_LINK_DOWN;
+
+        found.lapse = still_reports ? MSK_LAPSE_NONE : self->lapse;
         msk_found(self->findings, &found,
                   problem->remedy != NULL && *problem->remedy != '\0' ? problem->remedy
                                                                       : "read its log",
@@ -262,6 +264,8 @@ tell_of_running(const Subject *self)
         return;
     }
     tell_problem(self, MSK_PROBLEM_BLIND, MSK_FOUND_MONITOR_BLIND, "would report no failure");
+    tell_problem(self, MSK_PROBLEM_LINK_DOWN, MSK_FOUND_CLUSTER_LINK_DOWN,
+                 "sees a broken link of Corosync");
     /* An API is refused by Keystone; see check_access.c. */
     if (check_in->kind != MSK_SENDER_API) {
         tell_problem(self, MSK_PROBLEM_REFUSED, MSK_FOUND_MONITOR_REFUSED,

@@ -54,6 +54,7 @@ static const MskFindingType types[MSK_N_FINDING_KINDS] = {
     [MSK_FOUND_MONITOR_DUPLICATED] = {"monitor_duplicated", PROBLEM, "monitors", MSK_LAPSE_NONE, 1},
     [MSK_FOUND_MONITOR_SETUP] = {"monitor_setup", PROBLEM, "host monitor", MSK_LAPSE_NONE, NEVER},
     [MSK_FOUND_NO_QUORUM] = {"no_quorum", PROBLEM, "quorum", MSK_LAPSE_NONE, 1},
+    [MSK_FOUND_CLUSTER_LINK_DOWN] = {"cluster_link_down", WARNING, "quorum", MSK_LAPSE_NONE, 1},
     [MSK_FOUND_CLUSTER_STARTUP] = {"cluster_startup", WARNING, "startup", MSK_LAPSE_NONE, NEVER},
     [MSK_FOUND_HOST_UNWATCHED] = {"host_unwatched", PROBLEM, "monitors", MSK_LAPSE_FAILURE_UNSEEN,
                                   1},

@@ -55,6 +55,7 @@ needs_living_host(const MskFinding *finding)
         MSK_FOUND_MONITOR_DEAD,        MSK_FOUND_MONITOR_MISSING, MSK_FOUND_MONITOR_BLIND,
         MSK_FOUND_MONITOR_REFUSED,     MSK_FOUND_NO_QUORUM,       MSK_FOUND_HOST_UNWATCHED,
         MSK_FOUND_HOST_SILENT,         MSK_FOUND_COMPUTE_DOWN,    MSK_FOUND_COMPUTE_DISABLED,
+        MSK_FOUND_CLUSTER_LINK_DOWN,
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(kinds); i++) {

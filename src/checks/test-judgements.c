@@ -42,6 +42,7 @@ static const Case cases[] = {
     {"refused", 2, "h1/host refused", "host_unwatched@h2!failure_unseen monitor_refused@h1"},
     {"no-quorum", 2, "*/host no-quorum",
      "host_unwatched@h1!failure_unseen host_unwatched@h2!failure_unseen no_quorum@h1 no_quorum@h2"},
+    {"link-down", 2, "h1/host link-down", "cluster_link_down@h1"},
     {"misnamed", 2, "h1/instance refused misnamed",
      "monitor_misnamed@x1 monitor_missing@h1!crash_unseen"},
     {"host-monitor-on-a-control-host", 2, "h1/host misnamed", ""},
@@ -313,6 +314,8 @@ change_check_in(MskCheckIn *check_in, const char *word, int n)
 {
     if (IS("no-quorum")) {
         check_in->is_quorate = false;
+    } else if (IS("link-down")) {
+        msk_check_in_add_problem(check_in, MSK_PROBLEM_LINK_DOWN, "the cause", "the remedy");
     } else if (IS("certificate")) {
         msk_check_in_add_certificate(check_in, "a.pem", (MskWallTime){NOW + n * G_TIME_SPAN_DAY});
     } else {

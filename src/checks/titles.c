@@ -38,6 +38,7 @@ static const char *const titles[MSK_N_FINDING_KINDS] = {
     [MSK_FOUND_MONITOR_DUPLICATED] = "Two machines use one host name",
     [MSK_FOUND_MONITOR_SETUP] = "A monitor is set up wrongly",
     [MSK_FOUND_NO_QUORUM] = "The cluster has no quorum",
+    [MSK_FOUND_CLUSTER_LINK_DOWN] = "A link of the cluster is down",
     [MSK_FOUND_CLUSTER_STARTUP] = "The cluster would not start well",
     [MSK_FOUND_HOST_UNWATCHED] = "Nothing watches a host",
     [MSK_FOUND_FREEZE_UNRECOVERED] = "A frozen host would not be recovered",

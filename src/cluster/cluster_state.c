@@ -32,6 +32,7 @@ msk_cluster_state_free(MskClusterState *self)
     if (self != NULL) {
         g_hash_table_unref(self->by_name);
         g_ptr_array_unref(self->hosts);
+        g_free(self->broken_links);
         g_free(self);
     }
 }

@@ -52,6 +52,7 @@ typedef struct {
     bool follows_gap;    /* events may have been missed, and another member may be answering now */
     bool can_fence;      /* fencing is enabled */
     bool in_maintenance; /* Pacemaker's maintenance mode */
+    char *broken_links;  /* (nullable) see corosync_links.h */
     GPtrArray *hosts;    /* of MskClusterHost, owned */
     GHashTable *by_name; /* private */
 } MskClusterState;

@@ -292,6 +292,12 @@ msk_corosync_problem(const MskCorosync *self)
     return self->problem;
 }
 
+unsigned
+msk_corosync_n_members(const MskCorosync *self)
+{
+    return self->members->len;
+}
+
 bool
 msk_corosync_is_quorate(const MskCorosync *self)
 {

@@ -46,6 +46,9 @@ const char *msk_corosync_problem(const MskCorosync *self);
 /** msk_corosync_has_member: @number: of the host, which is also Pacemaker's id of it. */
 bool msk_corosync_has_member(const MskCorosync *self, uint32_t number);
 
+/** msk_corosync_n_members: Returns: with this host; 0 while it is not connected. */
+unsigned msk_corosync_n_members(const MskCorosync *self);
+
 /** msk_corosync_is_quorate: whether this host is in the partition that has quorum. */
 bool msk_corosync_is_quorate(const MskCorosync *self);
 

@@ -8,6 +8,8 @@
 
 enum {
     GATHER_MS = 300, /* changes come in groups, and a crash has to be reported first */
+    HURRY_MS = 10000,
+    HURRIED_INTERVAL_MS = 1000,
     ANSWER_MS = 10000,
     RETRY_MS = 5000,
     ROUTE_RETRY_LAST_MS = 300000,
@@ -37,8 +39,10 @@ struct MskCheckInSender {
     int64_t due_mono_us; /* of the next post, changed or not */
     MskHttpCall *call;   /* (nullable) */
     PostKind posting;
-    MskCheckIn *posted;   /* (nullable) the last check-in that was sent */
-    int64_t next_mono_us; /* becomes due_mono_us if that post succeeds */
+    MskCheckIn *posted;      /* (nullable) the last check-in that was sent */
+    int64_t next_mono_us;    /* becomes due_mono_us if that post succeeds */
+    int64_t hurried_mono_us; /* of the next post, if that is before hurry_end_mono_us */
+    int64_t hurry_end_mono_us;
 
     unsigned route_retry_ms; /* 0 unless the API lacks or refuses the route */
     int64_t route_mono_us;   /* until then it gets storage reports only */
@@ -298,12 +302,22 @@ wake_at(MskCheckInSender *self, int64_t mono_us)
                                 on_timer, self);
 }
 
+/* Haste does not help with an API that lacks the route or refuses the token. */
+static int64_t
+next_post_mono_us(const MskCheckInSender *self)
+{
+    bool is_hurried = self->hurried_mono_us < self->hurry_end_mono_us &&
+                      self->route_retry_ms == 0 && !self->was_refused;
+
+    return is_hurried ? MIN(self->due_mono_us, self->hurried_mono_us) : self->due_mono_us;
+}
+
 static void
 plan(MskCheckInSender *self)
 {
     int64_t due_mono_us = self->route_mono_us > g_get_monotonic_time()
                               ? MIN(self->due_mono_us, self->route_mono_us)
-                              : self->due_mono_us;
+                              : next_post_mono_us(self);
 
     wake_at(self, self->needs_review ? MIN(due_mono_us, after_ms(GATHER_MS)) : due_mono_us);
 }
@@ -331,6 +345,7 @@ post(MskCheckInSender *self, PostKind kind, char *body, int interval_s)
 {
     self->posting = kind;
     self->next_mono_us = after_ms((int64_t) interval_s * 1000);
+    self->hurried_mono_us = after_ms(HURRIED_INTERVAL_MS);
     self->call = msk_notifier_request(
         self->notifier, kind == POST_STORAGE_REPORT ? "/storage-reports" : "/check-ins", body,
         on_posted, self);
@@ -385,7 +400,7 @@ post_if_due(MskCheckInSender *self)
     check_in->counter = self->counter;
     if (has_route && self->route_mono_us != 0) {
         self->route_mono_us = 0;
-    } else if (!has_changed && now_mono_us < self->due_mono_us) {
+    } else if (!has_changed && now_mono_us < next_post_mono_us(self)) {
         return;
     }
     if (has_route) {
@@ -428,6 +443,16 @@ msk_check_in_sender_review(MskCheckInSender *self, bool has_changed)
     self->has_changed = self->has_changed || has_changed;
     self->needs_review = true;
     if (!is_planned) {
+        plan(self);
+    }
+}
+
+void
+msk_check_in_sender_hurry(MskCheckInSender *self)
+{
+    self->hurried_mono_us = 0;
+    self->hurry_end_mono_us = after_ms(HURRY_MS + HURRIED_INTERVAL_MS / 2);
+    if (self->call == NULL && !self->is_stopped) {
         plan(self);
     }
 }

@@ -47,6 +47,13 @@ void msk_check_in_sender_free(MskCheckInSender *self);
  *  @has_changed says that it did in between. */
 void msk_check_in_sender_review(MskCheckInSender *self, bool has_changed);
 
+/**
+ * msk_check_in_sender_hurry: checks in at once, and then every second for ten seconds, for an
+ * engine that is about to wait for a sign of life. The repetitions are unchanged check-ins, which
+ * cost the API one write a second for all monitors together.
+ */
+void msk_check_in_sender_hurry(MskCheckInSender *self);
+
 /** msk_check_in_sender_stop: sends the last check-in, once. @last: (transfer full) */
 void msk_check_in_sender_stop(MskCheckInSender *self, MskCheckIn *last);
 

@@ -371,6 +371,12 @@ msk_monitor_check_in_soon(MskMonitor *self)
     msk_check_in_sender_review(self->check_ins, true);
 }
 
+void
+msk_monitor_check_in_now(MskMonitor *self)
+{
+    msk_check_in_sender_hurry(self->check_ins);
+}
+
 /* ---- use ------------------------------------------------------------------------------------ */
 
 MskMonitor *

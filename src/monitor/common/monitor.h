@@ -166,6 +166,9 @@ void msk_monitor_review(MskMonitor *self);
 /** msk_monitor_check_in_soon: the same after a change that a comparison might not show. */
 void msk_monitor_check_in_soon(MskMonitor *self);
 
+/** msk_monitor_check_in_now: and every second for a while; see msk_check_in_sender_hurry(). */
+void msk_monitor_check_in_now(MskMonitor *self);
+
 /**
  * msk_monitor_release: allows the reports of an earlier run to be sent. Call it once recheck
  * can give a reliable answer.

@@ -13,6 +13,7 @@
 #include "base/worker.h"
 #include "cluster/cib_devices.h"
 #include "cluster/corosync.h"
+#include "cluster/corosync_links.h"
 #include "cluster/crm_mon.h"
 #include "cluster/pacemaker_fence.h"
 #include "cluster/pacemaker_watch.h"
@@ -44,6 +45,8 @@ typedef struct {
     char *note;             /* (nullable) as it was written there last */
     bool is_note_refused;
     bool is_corosync_silent;
+    bool is_outside;
+    unsigned n_members;   /* of Corosync, at its last event; 0 without a connection */
     bool has_reconnected; /* to Pacemaker, since the last state */
     int place;            /* by the notes; -1: unknown */
     unsigned power_timeout_s;
@@ -237,6 +240,60 @@ cluster_tell(void *driver, const char *text)
     }
 }
 
+/* ---- this host's own membership -------------------------------------------------------------- */
+
+static void
+tell_lost(const Cluster *self)
+{
+    if (self->callbacks->lost != NULL) {
+        self->callbacks->lost(self->data);
+    }
+}
+
+static void
+set_outside(Cluster *self, bool is_outside)
+{
+    if (is_outside && !self->is_outside) {
+        tell_lost(self);
+    }
+    self->is_outside = is_outside;
+}
+
+/* Hosts that keep the majority are reported by nobody, and leave the API to the recovery. But with
+ * two_node both halves keep the quorum. */
+static void
+follow_corosync(Cluster *self)
+{
+    unsigned n_members = msk_corosync_n_members(self->corosync);
+
+    if (n_members < self->n_members && 2 * n_members <= self->n_members) {
+        tell_lost(self);
+    }
+    if (n_members > 0 || self->n_members > 0) {
+        set_outside(self, !msk_corosync_is_quorate(self->corosync));
+    }
+    self->n_members = n_members;
+}
+
+/* A remote node has only Pacemaker's word. @state: (nullable) */
+static void
+note_standing(Cluster *self, const MskClusterState *state)
+{
+    if (self->corosync != NULL && msk_corosync_is_connected(self->corosync)) {
+        follow_corosync(self);
+    } else {
+        set_outside(self, state == NULL || !state->is_quorate);
+    }
+}
+
+static bool
+cluster_is_outside(void *driver)
+{
+    const Cluster *self = driver;
+
+    return self->is_outside;
+}
+
 /* ---- querying Pacemaker --------------------------------------------------------------------- */
 
 typedef struct {
@@ -264,6 +321,7 @@ do_look(void *data)
     look->state = msk_crm_mon_run(look->asks_members, &look->error);
     if (look->state != NULL) {
         find_devices(look->state);
+        look->state->broken_links = look->asks_members ? NULL : msk_corosync_broken_links();
     }
 }
 
@@ -356,12 +414,13 @@ on_looked(void *data)
                               self->notes != NULL && cluster_place(self) <= 0);
         drop_false_proofs(look->state);
     }
+    note_standing(self, look->state);
     self->callbacks->state(g_steal_pointer(&look->state), look->error, self->data);
     look_free(look);
 }
 
 static void
-look_at_corosync(const Cluster *self)
+look_at_corosync(Cluster *self)
 {
     MskClusterState *state = self->corosync != NULL ? msk_corosync_state(self->corosync) : NULL;
     g_autoptr(GError) error = NULL;
@@ -370,7 +429,10 @@ look_at_corosync(const Cluster *self)
         error = g_error_new_literal(MSK_ERROR, MSK_ERROR_UNAVAILABLE,
                                     self->corosync != NULL ? msk_corosync_problem(self->corosync)
                                                            : "Pacemaker is not installed");
+    } else {
+        state->broken_links = msk_corosync_broken_links();
     }
+    note_standing(self, state);
     self->callbacks->state(state, error, self->data);
 }
 
@@ -561,8 +623,11 @@ cluster_ask_power(void *driver, const MskClusterHost *host, bool may_fence)
 static void
 on_corosync_changed(void *data)
 {
-    const Cluster *self = data;
+    Cluster *self = data;
 
+    if (self->corosync != NULL) { /* the first event comes from msk_corosync_new() */
+        follow_corosync(self);
+    }
     self->callbacks->changed(self->data);
 }
 
@@ -646,5 +711,6 @@ const MskHostDriver msk_cluster_driver = {
     .look = cluster_look,
     .ask_power = cluster_ask_power,
     .place = cluster_place,
+    .is_outside = cluster_is_outside,
     .tell = cluster_tell,
 };

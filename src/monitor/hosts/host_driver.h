@@ -22,6 +22,8 @@ typedef struct {
     /** power: answers ask_power(). @proof: none unless it is off. @said: what the devices said. */
     void (*power)(const char *host, MskFencePower power, const MskProof *proof, const char *said,
                   void *data);
+    /** lost: (nullable) this machine has lost its cluster, so the others may report it. */
+    void (*lost)(void *data);
     /** joined: (nullable) another monitor has started, and needs the reported states. */
     void (*joined)(void *data);
     /**
@@ -51,6 +53,8 @@ typedef struct {
     void (*ask_power)(void *driver, const MskClusterHost *host, bool may_fence);
     /** place: (nullable) how many monitors report before this one; -1: unknown. */
     int (*place)(void *driver);
+    /** is_outside: (nullable) whether this machine is out of the cluster, or has no quorum. */
+    bool (*is_outside)(void *driver);
     /** tell: (nullable) sends a text to the other monitors. */
     void (*tell)(void *driver, const char *text);
 } MskHostDriver;

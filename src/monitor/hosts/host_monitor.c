@@ -667,6 +667,14 @@ describe(void *watch, MskCheckIn *check_in)
 {
     const HostMonitor *self = watch;
 
+    if (self->driver->is_outside != NULL) {
+        check_in->corosync = self->driver->is_outside(self->driver_data) ? MSK_COROSYNC_OUTSIDE
+                                                                         : MSK_COROSYNC_INSIDE;
+    }
+    /* No cluster would report its death now. */
+    if (check_in->corosync == MSK_COROSYNC_OUTSIDE) {
+        check_in->interval_s = MSK_CHECK_IN_OFTEN_S;
+    }
     if (self->blindness != NULL) {
         msk_check_in_add_problem(check_in, MSK_PROBLEM_BLIND, self->blindness,
                                  "check the cluster and the monitor's access to it; "
@@ -675,11 +683,25 @@ describe(void *watch, MskCheckIn *check_in)
     if (self->state == NULL) {
         return;
     }
+    if (self->state->broken_links != NULL) {
+        msk_check_in_add_problem(check_in, MSK_PROBLEM_LINK_DOWN, self->state->broken_links,
+                                 "repair that network, and open its UDP port for Corosync; "
+                                 "'corosync-cfgtool -s' on the host shows the links");
+    }
     check_in->has_cluster = true;
     check_in->is_quorate = self->state->is_quorate;
     if (self->state->hosts->len <= MAX_HOSTS_FOR_ALL || self->place < N_LISTING_MONITORS) {
         list_hosts(self, check_in);
     }
+}
+
+/* The engine spares a reported host that checks in after the report. */
+static void
+on_lost(void *data)
+{
+    const HostMonitor *self = data;
+
+    msk_monitor_check_in_now(self->monitor);
 }
 
 /* ---- start and stop ------------------------------------------------------------------------- */
@@ -778,6 +800,7 @@ host_monitor_start(MskMonitor *monitor, MskConfig *config, GError **error)
     static const MskHostDriverCallbacks callbacks = {.changed = on_changed,
                                                      .state = on_state,
                                                      .power = on_power,
+                                                     .lost = on_lost,
                                                      .joined = on_joined,
                                                      .told = on_told};
     HostMonitor *self = g_new0(HostMonitor, 1);

@@ -29,6 +29,7 @@ static const char *const problem_names[MSK_N_PROBLEM_KINDS] = {
     [MSK_PROBLEM_BLIND] = "blind",
     [MSK_PROBLEM_REFUSED] = "refused",
     [MSK_PROBLEM_DISK_FULL] = "disk_full",
+    [MSK_PROBLEM_LINK_DOWN] = "link_down",
     [MSK_PROBLEM_OPEN] = "open",
     [MSK_PROBLEM_OPEN_LOCALLY] = "open_locally",
     [MSK_PROBLEM_TOKEN_REFUSED] = "token_refused",
@@ -40,6 +41,12 @@ static const char *const cluster_names[MSK_N_CLUSTER_WORDS] = {
     [MSK_CLUSTER_LOST] = "lost",
     [MSK_CLUSTER_LEFT] = "left",
     [MSK_CLUSTER_MEMBER] = "member",
+};
+
+/* monitor_lists.c searches the stored JSON for these. */
+static const char *const corosync_names[MSK_N_COROSYNC_STANDINGS] = {
+    [MSK_COROSYNC_INSIDE] = "inside",
+    [MSK_COROSYNC_OUTSIDE] = "outside",
 };
 
 static const char *const devices_names[MSK_N_DEVICES_STATES] = {
@@ -355,6 +362,7 @@ msk_check_in_to_json(const MskCheckIn *self)
     }
     set(all, "runs_complete", flag(self->runs != NULL && self->are_runs_complete));
     set(all, MSK_HEARTBEAT_KEY, msk_heartbeat_report_to_json(&self->heartbeat));
+    set(all, "corosync", json_string(corosync_names[self->corosync]));
     set(all, "cluster", self->has_cluster ? cluster_to_json(self) : NULL);
     if (self->storage != NULL) {
         set(all, "storages", msk_storage_report_storages(self->storage));
@@ -618,6 +626,11 @@ msk_check_in_parse(const json_t *object, GError **error)
     }
     if (kind == MSK_SENDER_INSTANCE_MONITOR) {
         self->heartbeat = msk_heartbeat_report_parse(json_object_get(object, MSK_HEARTBEAT_KEY));
+    }
+    if (kind == MSK_SENDER_HOST_MONITOR) {
+        self->corosync =
+            (MskCorosyncStanding) index_of(corosync_names, MSK_N_COROSYNC_STANDINGS,
+                                           text_of(object, "corosync"), MSK_COROSYNC_UNUSED);
     }
     return is_valid ? g_steal_pointer(&self) : NULL;
 }

@@ -9,6 +9,7 @@
  *    "stopped": b, "shutting_down": b, "dry_run": b, "system_uuid": s,
  *    "problems":     [{"kind": "blind", "cause": s, "remedy": s}],
  *    "certificates": [{"name": s, "expires_at": seconds since the epoch}],
+ *    "corosync":     "inside" or "outside",
  *    "cluster":      {"quorate": b, "hosts": [{"name": s, "state": "member", "own": b,
  *                                              "devices": "work", "cause": s}]},
  *    "runs":         [{"uuid": s, "number": n, "state": "running", "domain_id": n, "at_us": n}],
@@ -58,6 +59,7 @@ typedef enum {
     MSK_PROBLEM_BLIND,     /* it cannot see what it watches, so it would report no failure */
     MSK_PROBLEM_REFUSED,   /* the API does not accept its notifications */
     MSK_PROBLEM_DISK_FULL, /* it cannot write to its state directory */
+    MSK_PROBLEM_LINK_DOWN, /* one of several links of its Corosync is */
     /* Of an API; see api/access_notes.h. */
     MSK_PROBLEM_OPEN,
     MSK_PROBLEM_OPEN_LOCALLY,
@@ -85,6 +87,14 @@ typedef enum {
     MSK_CLUSTER_MEMBER,
     MSK_N_CLUSTER_WORDS, /* keep last */
 } MskClusterWord;
+
+/* Where a host monitor's own machine stands in a cluster of Corosync or Pacemaker. */
+typedef enum {
+    MSK_COROSYNC_UNUSED, /* any other monitor or driver, or a release that does not say */
+    MSK_COROSYNC_INSIDE,
+    MSK_COROSYNC_OUTSIDE,     /* it cannot reach the cluster, or has no quorum */
+    MSK_N_COROSYNC_STANDINGS, /* keep last */
+} MskCorosyncStanding;
 
 /* Pacemaker's fence devices for a host. Only the first monitor of a cluster queries them, so if
  * monitors differ, the later value of this list counts. */
@@ -134,6 +144,7 @@ typedef struct {
     GArray *problems;     /* MskProblem */
     GArray *certificates; /* MskCertificateEnd */
 
+    MskCorosyncStanding corosync;
     bool has_cluster; /* a host monitor that can see its cluster */
     bool is_quorate;
     GArray *hosts; /* MskWatchedHost. In a large cluster only the first monitors list them. */

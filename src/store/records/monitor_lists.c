@@ -403,9 +403,33 @@ add_peers(MskDb *db, const char *host_uuid, MskHostContact *ret, GError **error)
                error) >= 0;
 }
 
+/* Conditions on the check-in of the monitor m. JSON escapes the quotes within a string, so only the
+ * key matches. */
+#define WATCHES_COROSYNC "m.check_in LIKE '%\"corosync\":%'"
+#define OUTSIDE_COROSYNC "m.check_in LIKE '%\"corosync\":\"outside\"%'"
+
+static bool
+add_own_standing(MskDb *db, const char *host_uuid, MskHostContact *ret, GError **error)
+{
+    int64_t is_outside = 0;
+    int found =
+        msk_db_number(db,
+                      "SELECT " OUTSIDE_COROSYNC
+                      " AND " MSK_STAMP_DUE("s.") " >= ?" MSK_FROM_SENDERS
+                                                  " WHERE m.host_uuid = ? AND m.is_foreign = 0 AND "
+                                                  "m.kind = 'hostmonitor' AND " WATCHES_COROSYNC
+                                                  " ORDER BY s.seen_at DESC LIMIT 1",
+                      MSK_DB_ARGS(MSK_DB_I(ret->now.us), MSK_DB_T(host_uuid)), &is_outside, error);
+
+    ret->is_in_corosync = found > 0;
+    ret->is_outside_corosync = is_outside != 0;
+    return found >= 0;
+}
+
 typedef struct {
     char *name;
     MskClusterWord word;
+    bool is_of_corosync;
 } Word;
 
 static void *
@@ -416,6 +440,7 @@ read_word(MskDbStatement *row)
     self->name = msk_db_dup(row, 0);
     if (msk_scope_covers(msk_db_text(row, 2), msk_db_text(row, 3), msk_db_text(row, 4))) {
         self->word = msk_cluster_word_parse(msk_db_text(row, 1));
+        self->is_of_corosync = msk_db_int(row, 5) != 0;
     }
     return self;
 }
@@ -441,8 +466,9 @@ add_cluster(MskDb *db, const char *host_uuid, MskHostContact *ret, GError **erro
     g_autofree char *label = msk_host_label(name);
     g_autoptr(GPtrArray) words = msk_rows_read(
         db,
-        "SELECT DISTINCT v.name, v.state, m.scope, own.failover_segment_id, h.failover_segment_id "
-        "FROM masakari_c_cluster_views v JOIN masakari_c_stamps s ON s.id = v.monitor_id "
+        "SELECT DISTINCT v.name, v.state, m.scope, own.failover_segment_id, "
+        "h.failover_segment_id, " WATCHES_COROSYNC
+        " FROM masakari_c_cluster_views v JOIN masakari_c_stamps s ON s.id = v.monitor_id "
         "JOIN masakari_c_monitors m ON m.id = v.monitor_id JOIN hosts h ON h.uuid = ? "
         "LEFT JOIN hosts own ON own.uuid = m.host_uuid AND own.deleted = 0 "
         "WHERE v.label = ? AND m.host_uuid <> h.uuid AND " MSK_STAMP_DUE("s.") " >= ?",
@@ -459,6 +485,7 @@ add_cluster(MskDb *db, const char *host_uuid, MskHostContact *ret, GError **erro
         }
         if (is_exact || g_strcmp0(meant.uuid, host_uuid) == 0) {
             ret->cluster = MAX(ret->cluster, one->word);
+            ret->is_in_corosync = ret->is_in_corosync || one->is_of_corosync;
         }
     }
     return words != NULL;
@@ -487,6 +514,7 @@ contact_work(MskDb *db, void *data, GError **error)
     add_own_monitors(&self->contact, rows);
     return add_heartbeat(db, rows, &self->contact, error) &&
                    add_peers(db, self->host_uuid, &self->contact, error) &&
+                   add_own_standing(db, self->host_uuid, &self->contact, error) &&
                    add_cluster(db, self->host_uuid, &self->contact, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;

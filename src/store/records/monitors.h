@@ -142,6 +142,11 @@ typedef struct {
     /* From the host monitors on other hosts that are on time, see their cluster, have quorum, and
      * may report this host. */
     MskClusterWord cluster;
+    /* A host monitor that watches Corosync or Pacemaker runs on the host, or is one of those. */
+    bool is_in_corosync;
+    /* The host's own host monitor is on time, and says that it has lost that cluster. While the
+     * host lives, it checks in every MSK_CHECK_IN_OFTEN_S. */
+    bool is_outside_corosync;
     /* From the last check-in of its instance monitor. The heartbeat does not count as working if
      * that monitor was stopped while its host went on, or if the host's other monitors have
      * outlived it. */

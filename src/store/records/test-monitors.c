@@ -657,6 +657,43 @@ test_cluster(Site *self, G_GNUC_UNUSED const void *data)
                     self->cmp1->uuid);
 }
 
+static void
+send_standing(Site *self, const char *from, MskCorosyncStanding standing)
+{
+    static int64_t counter;
+    g_autoptr(MskCheckIn) one = monitor(MSK_SENDER_HOST_MONITOR, from, from);
+
+    one->counter = ++counter;
+    one->corosync = standing;
+    one->has_cluster = one->is_quorate = standing != MSK_COROSYNC_OUTSIDE;
+    msk_check_in_add_host(one,
+                          &(MskWatchedHost){.name = self->cmp1->name, .state = MSK_CLUSTER_LOST});
+    msk_check_in_add_problem(one, MSK_PROBLEM_LIMITED, "\"corosync\":\"outside\"", "none");
+    (void) send(self, one);
+}
+
+static void
+test_corosync(Site *self, G_GNUC_UNUSED const void *data)
+{
+    send_standing(self, "cmp1", MSK_COROSYNC_UNUSED);
+    send_standing(self, "ctl1", MSK_COROSYNC_UNUSED);
+    g_assert_cmpint(contact(self, self->cmp1).cluster, ==, MSK_CLUSTER_LOST);
+    g_assert_false(contact(self, self->cmp1).is_in_corosync);
+    send_standing(self, "ctl1", MSK_COROSYNC_INSIDE);
+    g_assert_true(contact(self, self->cmp1).is_in_corosync);
+    g_assert_false(contact(self, self->cmp2).is_in_corosync);
+
+    send_standing(self, "cmp2", MSK_COROSYNC_INSIDE);
+    g_assert_true(contact(self, self->cmp2).is_in_corosync);
+    g_assert_false(contact(self, self->cmp2).is_outside_corosync);
+    send_standing(self, "cmp2", MSK_COROSYNC_OUTSIDE);
+    g_assert_true(contact(self, self->cmp2).is_outside_corosync);
+    g_assert_false(contact(self, self->cmp1).is_outside_corosync);
+    pass(self, 600);
+    g_assert_true(contact(self, self->cmp2).is_in_corosync);
+    g_assert_false(contact(self, self->cmp2).is_outside_corosync);
+}
+
 /* The check-in stays the same, while the host moves and the token is replaced. */
 static void
 test_scope(Site *self, G_GNUC_UNUSED const void *data)
@@ -777,6 +814,7 @@ main(int argc, char **argv)
     ADD("interval-and-shutdown", test_interval_and_shutdown);
     ADD("peers", test_peers);
     ADD("cluster", test_cluster);
+    ADD("corosync", test_corosync);
     ADD("scope", test_scope);
     g_test_add_func("/monitors/bad-input", test_bad_input);
     g_test_add_func("/monitors/keys-of-a-later-release", test_later_release);

@@ -12,6 +12,7 @@ Cluster(pacemaker=False) has Corosync alone, fencing=False no fence device, remo
 nodes of pacemaker_remote, which have no Corosync, and debian=Debian("trixie").make() the programs
 of that Debian on all hosts. All have an interface eth0 in one network, 10.77.0.0/24, that ends at
 cluster.switch, a namespace like theirs with the address 10.77.0.1, where other services can run.
+With second_network=True they also have eth1 in 10.77.1.0/24, and with links=2 Corosync uses it.
 The fence agent reaches the power switch by another way, as a management network would be. Each
 host has a user without rights but to talk to Corosync and Pacemaker, USER.
 Everything is gone when the test ends, as are the hosts. Needs root.
@@ -28,6 +29,7 @@ from kit.host import Host, KitError, environment, tail, wait_until
 from kit.servers.programs import DIRECTORY
 
 NETWORK = "10.77.0"
+NETWORKS = (NETWORK, "10.77.1")  # by the number of the link
 USER = "msk-monitor"
 USER_ID = 61234
 POWER_S = 30  # how long an order to the power switch may take before the fence agent gives up
@@ -241,7 +243,7 @@ class Cluster:
 
     def __init__(self, names=("h1", "h2", "h3"), pacemaker=True, fencing=True, token_ms=3000,
                  binds=(), remotes=(), debian=None, properties=None, devices=None, levels=(),
-                 votes=None):
+                 votes=None, second_network=False, links=1):
         self.names = list(names)
         self.remotes = list(remotes)
         self.dir = None  # that of the switch, which all hosts share
@@ -256,6 +258,8 @@ class Cluster:
             "pcmk_host_list": " ".join([*names, *remotes]), "pcmk_host_check": "static-list"}}
         self._levels = levels
         self._votes = votes or {}
+        self._links = range(links)
+        self._networks = range(2 if second_network else links)
         self._binds = list(binds)
         self._debian = debian
         if debian is not None:
@@ -282,10 +286,12 @@ class Cluster:
         self._write_files()
         self.power = PowerSwitch(self.dir / "power", self.crash, self.is_on)
         # With an address of its own, which else is that of one of its ports and changes with them.
-        self.switch.run(["ip", "link", "add", "br0", "address", "02:00:00:00:00:01", "type",
-                         "bridge"])
-        self.switch.run(["ip", "address", "add", f"{NETWORK}.1/24", "dev", "br0"])
-        self.switch.run(["ip", "link", "set", "br0", "up"])
+        for link in self._networks:
+            bridge = f"br{link}"
+            self.switch.run(["ip", "link", "add", bridge, "address", f"02:00:00:00:0{link}:01",
+                             "type", "bridge"])
+            self.switch.run(["ip", "address", "add", f"{NETWORKS[link]}.1/24", "dev", bridge])
+            self.switch.run(["ip", "link", "set", bridge, "up"])
         for name in [*self.remotes, *self.names]:
             self.boot(name, wait=False)
         self.wait_members(self.names)
@@ -308,7 +314,8 @@ class Cluster:
     def _write_files(self):
         nodes = "".join(f"  node {{\n    name: {name}\n    nodeid: {number}\n"
                         f"    quorum_votes: {self._votes.get(name, 1)}\n"
-                        f"    ring0_addr: {self.address(name)}\n  }}\n"
+                        + "".join(f"    ring{link}_addr: {self.address(name, link)}\n"
+                                  for link in self._links) + "  }\n"
                         for number, name in enumerate(self.names, 1))
         resources = "".join(REMOTE.format(name=name, address=self.address(name))
                             for name in self.remotes)
@@ -332,9 +339,9 @@ class Cluster:
 
     # -- hosts and their network
 
-    def address(self, name):
-        """The address of a host in the network of the cluster."""
-        return f"{NETWORK}.{[*self.names, *self.remotes].index(name) + 11}"
+    def address(self, name, link=0):
+        """The address of a host in a network of the cluster."""
+        return f"{NETWORKS[link]}.{[*self.names, *self.remotes].index(name) + 11}"
 
     def is_on(self, name):
         """Whether the host has power."""
@@ -348,7 +355,8 @@ class Cluster:
         host = self.hosts[name] = Host(name, binds=[self.dir, *self._binds]).up()
         if self._debian is not None:
             host.run(["ldconfig"])
-        self._plug_in(host)
+        for link in self._networks:
+            self._plug_in(host, link)
         self._add_user(host)
         if name in self.remotes:
             self._start_remote(host)
@@ -373,18 +381,23 @@ class Cluster:
         host.path("/etc/corosync/uidgid.d/kit").write_text(
             f"uidgid {{\n  uid: {USER}\n  gid: {USER}\n}}\n", encoding="ascii")
 
-    def _plug_in(self, host):
+    def _ports(self, name, link=None):
+        """The host's ports at the switch: that of one link, or all."""
+        return [f"{name}-{one}" if one else name for one in self._networks if link in (None, one)]
+
+    def _plug_in(self, host, link):
+        port, nic = self._ports(host.name, link)[0], f"eth{link}"
         # The kernel takes its time to remove the plug of a host that is gone.
-        self.switch.run(["ip", "link", "delete", host.name], check=False)
-        command = ["ip", "link", "add", "eth0", "netns", host.init_pid, "type", "veth", "peer",
-                   "name", host.name, "netns", self.switch.init_pid]
+        self.switch.run(["ip", "link", "delete", port], check=False)
+        command = ["ip", "link", "add", nic, "netns", host.init_pid, "type", "veth", "peer",
+                   "name", port, "netns", self.switch.init_pid]
         done = subprocess.run(list(map(str, command)), capture_output=True, text=True,
                               env=environment(), timeout=60, check=False)
         if done.returncode != 0:
             raise KitError(f"'{' '.join(map(str, command))}' failed: {done.stderr}")
-        self.switch.run(["ip", "link", "set", host.name, "master", "br0", "up"])
-        host.run(["ip", "address", "add", f"{self.address(host.name)}/24", "dev", "eth0"])
-        host.run(["ip", "link", "set", "eth0", "up"])
+        self.switch.run(["ip", "link", "set", port, "master", f"br{link}", "up"])
+        host.run(["ip", "address", "add", f"{self.address(host.name, link)}/24", "dev", nic])
+        host.run(["ip", "link", "set", nic, "up"])
 
     def crash(self, name):
         """The power fails: no process says goodbye, and no packet comes any more."""
@@ -392,9 +405,15 @@ class Cluster:
             self.cut(name)
             self.hosts[name].crash()
 
-    def cut(self, name):
-        """Takes the host's network away; the host goes on working."""
-        self.switch.run(["ip", "link", "set", name, "down"], check=False)
+    def cut(self, name, link=None):
+        """Takes the host's networks away, or that of one link; the host goes on working."""
+        for port in self._ports(name, link):
+            self.switch.run(["ip", "link", "set", port, "down"], check=False)
+
+    def block_corosync(self, name, is_blocked=True):
+        """Drops the host's UDP, as a wrong firewall rule does. TCP still works."""
+        self.hosts[name].run(["ip", "rule", "add" if is_blocked else "delete", "ipproto", "udp",
+                              "blackhole"])
 
     def deafen(self, name):
         """The host can send, and nothing reaches it any more: the switch forgets where it is."""
@@ -412,9 +431,10 @@ class Cluster:
         node = self.crm_mon().partition(f'<node name="{name}"')[2].partition(">")[0]
         return int(node.partition('resources_running="')[2].partition('"')[0])
 
-    def join(self, name):
+    def join(self, name, link=None):
         """Gives the network back after cut()."""
-        self.switch.run(["ip", "link", "set", name, "up"])
+        for port in self._ports(name, link):
+            self.switch.run(["ip", "link", "set", port, "up"])
 
     # -- the programs of a cluster
 

@@ -88,6 +88,12 @@ class HostMonitoring:
                          + (" fenced" if payload.get("fenced") else ""))
         return found
 
+    def check_ins(self, name):
+        """All check-ins of the monitor of a host so far."""
+        lines = whole_lines(self.cluster.dir / "check-ins.jsonl").splitlines()
+        return [one for one in (json.loads(line)["body"]["check_in"] for line in lines)
+                if one["hostname"] == name]
+
     def proofs(self) -> list[str]:
         """How the hosts were fenced, for each report that says so."""
         payloads = [post["body"]["notification"]["payload"] for post in self.posts()]
