@@ -96,3 +96,10 @@
           + dict(_masakari_kvm_hosts | zip(_masakari_kvm_hostvars | map(attribute='_masakari_kvm_answers'))) | masakari_kvm_device_problems
           + _masakari_kvm_hostvars | map(attribute='_masakari_kvm_lacks') | flatten | unique
       }}
+
+- name: Check the second link of Corosync
+  ansible.builtin.include_role:
+    name: os_masakari
+    tasks_from: masakari_check_link.yml
+  vars:
+    _masakari_member_addresses: "{{ _masakari_kvm_site.addresses }}"

@@ -461,6 +461,9 @@ masakari_cluster_encryption: true
 # How long a member may be silent before it counts as dead, in milliseconds. Without masakari_cluster_encryption, the
 # configuration of the role pacemaker_corosync decides.
 masakari_cluster_token_ms: 3000
+# This member's IP address in a second network, a variable of each host in the inventory. If all members have one, Corosync gets a
+# second link on UDP port 5406, and a member that loses one of the two networks is not fenced. It needs masakari_cluster_encryption.
+masakari_cluster_second_address: ""
 # The device that turns this host off, a variable of each host in the inventory: its fence agent, and the parameters
 # of that, such as {agent: fence_ipmilan, ip: 10.0.0.1, username: admin, password: SECRET, lanplus: true}.
 # Pacemaker gets it, or with `engine` in masakari_cluster_mode or masakari_cluster_fencing the engines, which ignore the parameters pcmk_*.

@@ -39,3 +39,6 @@
   when:
     - inventory_hostname in _masakari_members
     - _masakari_members_problem | default('', true) | length > 0
+
+- name: Check the second link
+  ansible.builtin.import_tasks: masakari_check_link.yml

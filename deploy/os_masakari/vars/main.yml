@@ -319,6 +319,15 @@ _masakari_member_addresses: >-
     dict(_masakari_members | zip(_masakari_members
       | map('extract', hostvars, ['ansible_facts', masakari_monitor_corosync_multicast_interface | replace('-', '_'), 'ipv4', 'address'])))
   }}
+# Since ansible-core 2.19, a value that uses an undefined variable is undefined itself, and must not pass for one that is not set.
+_masakari_second_addresses: >-
+  {%- set addresses = {} -%}
+  {%- for host in _masakari_members -%}
+  {%-   set _ = addresses.update({host: hostvars[host].masakari_cluster_second_address | default('undefined')
+          if 'masakari_cluster_second_address' in hostvars[host] else ''}) -%}
+  {%- endfor -%}
+  {{ addresses }}
+_masakari_has_second_link: "{{ _masakari_second_addresses.values() | select | list | length > 0 }}"
 # From the address, so that it stays the same when hosts come and go. At most 65535, and above the small numbers that
 # the role pacemaker_corosync counts up.
 _masakari_member_ids: >-
@@ -363,6 +372,9 @@ _masakari_members_problem: >-
     'Pacemaker would know ' ~ _masakari_misnamed | join(', ') ~ ' by other names than their own, and turn hosts off that run. Set '
       ~ 'masakari_cluster_encryption: true, or remove masakari_fence_device'
     if not masakari_cluster_encryption | bool and _masakari_fence_devices | length > 0 and _masakari_misnamed | length > 0 else
+    'masakari_cluster_second_address needs masakari_cluster_encryption: true, because Corosync otherwise reads the file of the role '
+      ~ 'pacemaker_corosync. Set that, or remove the addresses'
+    if not masakari_cluster_encryption | bool and _masakari_has_second_link else
     ''
   }}
 # What concerns the cluster as a whole is done once, when the last of its hosts has its files.
