@@ -11,6 +11,7 @@ monitor = static_library('monitor', 'common/api_access.c', 'common/api_access_op
   'instance/life_memory.c', 'instance/restriction_log.c', 'instance/restrictions.c',
   'instance/run_list.c', 'instance/storage_watch.c', 'process/listed_command.c',
   'process/process_list.c', 'process/process_match.c', 'process/process_monitor.c',
+  'storage/heartbeat_main.c', 'storage/heartbeat_writer.c',
   'storage/probe.c', 'storage/probe_main.c', 'storage/storage_map.c', 'storage/storage_monitor.c',
   include_directories: inc, dependencies: [cluster_dep, openstack_dep, yaml])
 monitor_dep = declare_dependency(link_with: monitor, dependencies: [cluster_dep, openstack_dep])

@@ -324,8 +324,12 @@ msk_rados_read_begin(MskRados *self, const char *pool, const char *object, char 
                      size_t size, MskRadosRead **ret)
 {
     MskRadosRead *read = g_new0(MskRadosRead, 1);
-    int code = -self->library.ioctx_create(self->cluster, pool, &read->pool);
+    g_autofree char *name = g_strndup(pool, strcspn(pool, "/"));
+    int code = -self->library.ioctx_create(self->cluster, name, &read->pool);
 
+    if (code == 0 && pool[strlen(name)] == '/') {
+        self->library.ioctx_set_namespace(read->pool, pool + strlen(name) + 1);
+    }
     code = code != 0 ? code : -self->library.aio_create_completion2(NULL, NULL, &read->completion);
     code = code != 0
                ? code

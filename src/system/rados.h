@@ -66,6 +66,7 @@ int msk_rados_overwrite(MskRados *self, const char *object, const char *bytes, s
 typedef struct MskRadosRead MskRadosRead;
 
 /** msk_rados_read_begin: starts to read the first @size bytes of an object, from any pool.
+ *  @pool: "POOL" or "POOL/NAMESPACE".
  *  @buffer: has to stay until the read has ended. */
 int msk_rados_read_begin(MskRados *self, const char *pool, const char *object, char *buffer,
                          size_t size, MskRadosRead **ret);

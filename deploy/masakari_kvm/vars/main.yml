@@ -57,8 +57,9 @@ _masakari_kvm_monitors_conf:
   api:
     endpoint: http://127.0.0.1:15868/v1
     token_file: "{{ masakari_monitor_etc_dir }}/token"
-  storage:
-    probes: "{{ ['dir:' ~ _masakari_kvm_storage] + masakari_storage_probes }}"
+  storage: >-
+    {{ {'probes': ['dir:' ~ _masakari_kvm_storage] + masakari_storage_probes}
+       | combine({'storage_heartbeat': true} if masakari_storage_heartbeat | bool else {}) }}
   metrics: "{{ _masakari_kvm_metrics | dict2items | rejectattr('key', 'in', ['api_port', 'engine_port']) | items2dict }}"
 _masakari_kvm_metrics: >-
   {{

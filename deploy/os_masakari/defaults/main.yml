@@ -182,6 +182,9 @@ masakari_monitors_process_overrides: []
 masakari_storage_probes: []
 # The Ceph user, without "client.", for the pools in that list.
 masakari_storage_ceph_user: "{{ nova_ceph_client | default('cinder') }}"
+# Whether each compute host writes a heartbeat into Ceph, by which the engine tells an isolated host from a dead one. The engine needs a
+# reader in masakari_engine_fence_devices; see docs/install/ceph.md.
+masakari_storage_heartbeat: false
 # More groups of the instance monitor, such as the one that may read the keyring of that Ceph user. They must exist.
 masakari_storage_groups: []
 # Whether the instance monitor may read the block devices of its host, as it must to probe iSCSI or Fibre Channel volumes.

@@ -455,6 +455,12 @@ msk_monitor_hostname(const MskMonitor *self)
 }
 
 const char *
+msk_monitor_boot(const MskMonitor *self)
+{
+    return self->machine.boot;
+}
+
+const char *
 msk_monitor_state_dir(const MskMonitor *self)
 {
     return self->state_dir;

@@ -178,6 +178,9 @@ void msk_monitor_release(MskMonitor *self);
 /** msk_monitor_hostname: Returns: (owned by @self) this host's name for the API. */
 const char *msk_monitor_hostname(const MskMonitor *self);
 
+/** msk_monitor_boot: Returns: (owned by @self) the boot ID of its check-ins. */
+const char *msk_monitor_boot(const MskMonitor *self);
+
 /** msk_monitor_state_dir: Returns: (owned by @self) for the monitor's own files. */
 const char *msk_monitor_state_dir(const MskMonitor *self);
 

@@ -51,6 +51,7 @@ typedef struct {
     int64_t forgot_mono_us;          /* when the last entry was dropped: older lists may have it */
     MskStorageWatch *storage;        /* NULL for --check */
     MskStorageMonitor *probes;       /* (nullable) */
+    MskHeartbeatWriter *heartbeat;   /* (nullable) */
     MskRestrictionLog *restrictions; /* NULL for --check */
     MskWorker *uuid_reader;          /* NULL for --check */
     char *system_uuid;               /* (nullable) */
@@ -660,6 +661,7 @@ describe(void *watch, MskCheckIn *check_in)
     check_in->is_shutting_down = self->is_host_stopping;
     check_in->system_uuid = g_strdup(self->system_uuid);
     check_in->storage = msk_storage_monitor_report(self->probes);
+    check_in->heartbeat = msk_heartbeat_writer_report(self->heartbeat);
     msk_run_list_describe(self->runs, check_in);
     check_in->are_runs_complete =
         self->list_due_mono_us == 0 && problem == NULL && !self->is_host_stopping;
@@ -846,7 +848,8 @@ start(MskMonitor *monitor, MskConfig *config, GError **error)
     (void) error; /* an unreachable libvirt is retried */
     InstanceMonitor *self = watch_new(monitor, NULL, msk_monitor_state_dir(monitor), config);
 
-    self->probes = msk_storage_monitor_new(monitor, config);
+    self->heartbeat = msk_heartbeat_writer_new(monitor, config, self->libvirt);
+    self->probes = msk_storage_monitor_new(monitor, config, self->heartbeat);
     self->uuid_reader = msk_worker_new("system uuid");
     self->probes_mistake = find_probes_mistake(config);
     self->list_due_mono_us = g_get_monotonic_time() + (int64_t) FIRST_LIST_S * G_USEC_PER_SEC;
@@ -882,6 +885,7 @@ free_watch(void *watch)
     g_free(self->system_uuid);
     msk_restriction_log_free(self->restrictions);
     msk_storage_monitor_free(self->probes);
+    msk_heartbeat_writer_free(self->heartbeat);
     msk_storage_watch_free(self->storage);
     msk_libvirt_watch_free(self->libvirt);
     if (self->save_source != 0) {

@@ -57,6 +57,15 @@ static const MskOption options[] = {
      .help = "If this is set, each probe also creates and removes an object or a file of this "
              "name, followed by a dot and the host's name, in each pool and directory. That finds "
              "a storage that is full or read-only. Block devices are never written to."},
+    {.group = "storage",
+     .name = "storage_heartbeat",
+     .type = MSK_OPTION_BOOL,
+     .initial = "false",
+     .own = true,
+     .help = "Whether the instance monitor overwrites the object masakari.beat.HOST in a Ceph pool "
+             "every 2 s. The engine reads it to tell a host that has only lost its management "
+             "network from a dead one. The pool is the first one in 'probes', or else one that a "
+             "domain uses. A host without a pool writes nothing."},
 };
 
 void

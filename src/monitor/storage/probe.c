@@ -139,15 +139,21 @@ on_reaped(GPid pid, G_GNUC_UNUSED int status, G_GNUC_UNUSED void *data)
 }
 
 /* It is not waited for, because a process cannot end while the kernel waits for a device. */
+void
+msk_probe_kill(GPid pid)
+{
+    (void) kill(pid, SIGKILL);                      /* it has not been reaped */
+    (void) g_child_watch_add(pid, on_reaped, NULL); /* it ends by itself */
+}
+
 static void
 end_process(MskProbe *self)
 {
     g_clear_handle_id(&self->timer, g_source_remove);
     g_clear_handle_id(&self->fd_source, g_source_remove);
     if (self->pid != 0) {
-        (void) kill(self->pid, SIGKILL);                      /* it has not been reaped */
-        (void) g_child_watch_add(self->pid, on_reaped, NULL); /* it ends by itself */
-        (void) close(self->fd);                               /* it was only read */
+        msk_probe_kill(self->pid);
+        (void) close(self->fd); /* it was only read */
     }
     self->pid = 0;
     self->has_worked = false;
@@ -210,12 +216,25 @@ on_output(int fd, G_GNUC_UNUSED GIOCondition condition, void *data)
     return G_SOURCE_CONTINUE;
 }
 
+bool
+msk_probe_spawn(const char *program, const char *subject, int input_fd, GPid *ret_pid,
+                int *ret_output_fd, GError **error)
+{
+    const char *const arguments[] = {"/proc/self/exe", program, subject, NULL};
+    g_auto(GStrv) environment = g_environ_unsetenv(g_get_environ(), "NOTIFY_SOCKET");
+    GSpawnFlags flags = G_SPAWN_FILE_AND_ARGV_ZERO | G_SPAWN_DO_NOT_REAP_CHILD |
+                        G_SPAWN_STDERR_TO_DEV_NULL | G_SPAWN_CLOEXEC_PIPES;
+
+    return g_spawn_async_with_pipes_and_fds(
+        "/", arguments, (const char *const *) environment,
+        ret_output_fd != NULL ? flags : flags | G_SPAWN_STDOUT_TO_DEV_NULL, NULL, NULL, input_fd,
+        -1, -1, NULL, NULL, 0, ret_pid, NULL, ret_output_fd, NULL, error);
+}
+
 /* The input is a file in memory, so that writing it cannot block. */
 static bool
 spawn(MskProbe *self, GError **error)
 {
-    const char *const arguments[] = {"/proc/self/exe", MSK_PROBE_PROGRAM, self->name, NULL};
-    g_auto(GStrv) environment = g_environ_unsetenv(g_get_environ(), "NOTIFY_SOCKET");
     int input = memfd_create("probe", MFD_CLOEXEC);
     bool is_written = input >= 0 && json_dumpfd(self->input, input, JSON_COMPACT) == 0 &&
                       lseek(input, 0, SEEK_SET) == 0;
@@ -223,12 +242,8 @@ spawn(MskProbe *self, GError **error)
     if (!is_written) {
         g_set_error_literal(error, G_SPAWN_ERROR, G_SPAWN_ERROR_FAILED, g_strerror(errno));
     }
-    bool done = is_written && g_spawn_async_with_pipes_and_fds(
-                                  "/", arguments, (const char *const *) environment,
-                                  G_SPAWN_FILE_AND_ARGV_ZERO | G_SPAWN_DO_NOT_REAP_CHILD |
-                                      G_SPAWN_STDERR_TO_DEV_NULL | G_SPAWN_CLOEXEC_PIPES,
-                                  NULL, NULL, input, -1, -1, NULL, NULL, 0, &self->pid, NULL,
-                                  &self->fd, NULL, error);
+    bool done = is_written &&
+                msk_probe_spawn(MSK_PROBE_PROGRAM, self->name, input, &self->pid, &self->fd, error);
 
     if (input >= 0) {
         (void) close(input); /* the process has its own descriptor */

@@ -14,7 +14,6 @@
 #include "base/error.h"
 #include "system/block_device.h"
 #include "system/mounts.h"
-#include "system/rados.h"
 
 #define BLOCK 4096
 /* Together with the limit of librados, this stays below MSK_STORAGE_HUNG_S. */
@@ -214,8 +213,8 @@ read_pool(Pool *self)
     return code == ETIMEDOUT ? msk_rados_stat_any(self->rados, others, MSK_RADOS_LIMIT_MS) : code;
 }
 
-static MskRados *
-connect_by(const json_t *input, size_t way, GError **error)
+MskRados *
+msk_probe_connect(const json_t *input, size_t way, GError **error)
 {
     const char *monitors =
         json_string_value(json_array_get(json_object_get(input, "monitors"), way));
@@ -235,10 +234,10 @@ static int
 reconnect_and_read(Pool *self, GError **error)
 {
     size_t n_ways = json_array_size(json_object_get(self->input, "monitors"));
-    MskRados *rados = connect_by(self->input, self->way, error);
+    MskRados *rados = msk_probe_connect(self->input, self->way, error);
 
     for (size_t way = 1; rados == NULL && self->rados == NULL && way < n_ways; way++) {
-        rados = connect_by(self->input, way, NULL);
+        rados = msk_probe_connect(self->input, way, NULL);
         if (rados != NULL) {
             self->way = way;
             g_clear_error(error);

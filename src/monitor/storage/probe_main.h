@@ -14,6 +14,7 @@
  */
 
 #include "store/records/storage_report.h"
+#include "system/rados.h"
 
 /* The monitor starts its own program under this name. */
 #define MSK_PROBE_PROGRAM "masakari-storage-probe"
@@ -23,6 +24,10 @@
 
 /** msk_probe_main: Returns: an exit status, once its parent is gone. */
 int msk_probe_main(void);
+
+/** msk_probe_connect: to the Ceph of @input. @way: which of its lists of monitors. Otherwise as
+ *  msk_rados_connect(). */
+MskRados *msk_probe_connect(const json_t *input, size_t way, GError **error);
 
 /** msk_probe_path: one probe of the kind "dir" or "block". Blocks for as long as the storage hangs.
  *  @has_worked: in this process. @ret: (out) zeroed before. */

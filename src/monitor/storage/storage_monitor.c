@@ -16,6 +16,7 @@
 struct MskStorageMonitor {
     MskMonitor *monitor;
     MskConfig *config;
+    MskHeartbeatWriter *heartbeat; /* (nullable) */
     char *marker_path;
     bool has_had_storage;
     json_t *remembered; /* (nullable) what that file had at the start */
@@ -265,6 +266,7 @@ follow_domains(MskStorageMonitor *self, bool was_in_doubt)
     self->map = msk_storage_map(&setup, domains);
     end_probes(self, json_object_get(self->map, "storages"));
     start_probes(self, json_object_get(self->map, "storages"));
+    msk_heartbeat_writer_follow(self->heartbeat, json_object_get(self->map, "storages"));
     remember(self, setup.before);
     /* A new probe reports when it has its first result. */
     bool awaits_probes = before == NULL && g_tree_nnodes(self->probes) > 0;
@@ -401,7 +403,7 @@ msk_storage_monitor_changed(MskStorageMonitor *self, const char *uuid)
 /* ---- start and stop ---------------------------------------------------------------------- */
 
 MskStorageMonitor *
-msk_storage_monitor_new(MskMonitor *monitor, MskConfig *config)
+msk_storage_monitor_new(MskMonitor *monitor, MskConfig *config, MskHeartbeatWriter *heartbeat)
 {
     if (!msk_config_bool(config, "storage", "enabled")) {
         return NULL;
@@ -409,6 +411,7 @@ msk_storage_monitor_new(MskMonitor *monitor, MskConfig *config)
     MskStorageMonitor *self = g_new0(MskStorageMonitor, 1);
 
     self->monitor = monitor;
+    self->heartbeat = heartbeat;
     self->config = msk_config_ref(config);
     self->marker_path = g_build_filename(msk_monitor_state_dir(monitor), "has-storage", NULL);
     self->has_had_storage = g_file_test(self->marker_path, G_FILE_TEST_EXISTS);

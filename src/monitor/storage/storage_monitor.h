@@ -15,11 +15,14 @@
  */
 
 #include "monitor/common/monitor.h"
+#include "monitor/storage/heartbeat_writer.h"
 
 typedef struct MskStorageMonitor MskStorageMonitor;
 
-/** msk_storage_monitor_new: @monitor: outlives it. Returns: (nullable) NULL if it is turned off. */
-MskStorageMonitor *msk_storage_monitor_new(MskMonitor *monitor, MskConfig *config);
+/** msk_storage_monitor_new: @monitor: outlives it. @heartbeat: (nullable) too; it is told of the
+ *  storages. Returns: (nullable) NULL if it is turned off. */
+MskStorageMonitor *msk_storage_monitor_new(MskMonitor *monitor, MskConfig *config,
+                                           MskHeartbeatWriter *heartbeat);
 /** msk_storage_monitor_free: only when the main loop will not run again. @self: (nullable) */
 void msk_storage_monitor_free(MskStorageMonitor *self);
 

@@ -50,7 +50,7 @@ typedef struct {
     /* One that was written. A stored report has that of the last check-in that was a change. */
     int64_t counter;
     char fsid[MSK_HEARTBEAT_FSID_BYTES + 1];
-    char pool[MSK_HEARTBEAT_POOL_BYTES + 1];
+    char pool[MSK_HEARTBEAT_POOL_BYTES + 1]; /* "POOL" or "POOL/NAMESPACE" */
     char object[MSK_HEARTBEAT_OBJECT_BYTES + 1];
     char cause[MSK_HEARTBEAT_CAUSE_BYTES + 1]; /* why it does not work; empty during the start */
 } MskHeartbeatReport;
