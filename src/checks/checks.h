@@ -59,6 +59,8 @@ typedef enum {
     MSK_CHECK_MONITORS,
     MSK_CHECK_FENCING,
     MSK_CHECK_WATCHERS,
+    MSK_CHECK_HEARTBEAT_WRITES,
+    MSK_CHECK_HEARTBEAT_READS,
     MSK_CHECK_FORECAST, /* the last, as it reads the findings of all others */
     MSK_N_CHECKS,       /* keep last */
 } MskCheckId;
@@ -284,6 +286,8 @@ void msk_check_placement(MskCheck *self);
 void msk_check_cluster(MskCheck *self);
 void msk_check_cluster_fencing(MskCheck *self);
 void msk_check_fencing(MskCheck *self);
+void msk_check_heartbeat_writes(MskCheck *self);
+void msk_check_heartbeat_reads(MskCheck *self);
 void msk_check_libvirt(MskCheck *self);
 void msk_check_host_monitor(MskCheck *self);
 void msk_check_instance_monitor(MskCheck *self);

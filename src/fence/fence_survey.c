@@ -70,6 +70,27 @@ find_devices(const MskFenceFile *file, const MskHost *host, GHashTable *namesake
     return msk_fence_file_find(file, &wanted, ret, error);
 }
 
+GHashTable *
+msk_fence_survey_readers(const MskFenceFile *file, const GPtrArray *hosts)
+{
+    g_autoptr(GHashTable) namesakes = group_namesakes(hosts);
+    GHashTable *readers = g_hash_table_new_full(g_str_hash, g_str_equal, g_free,
+                                                (GDestroyNotify) msk_fence_device_free);
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHost *host = g_ptr_array_index(hosts, i);
+        g_autofree char *key = short_name(host->name);
+        const MskFenceHost wanted = {host->name, host->control_attributes, share_names,
+                                     g_hash_table_lookup(namesakes, key)};
+        MskFenceDevice *reader = NULL;
+
+        if (msk_fence_file_find_reader(file, &wanted, &reader, NULL) && reader != NULL) {
+            g_hash_table_insert(readers, g_strdup(host->uuid), reader);
+        }
+    }
+    return readers;
+}
+
 /* ---- devices that two hosts share -------------------------------------------------------- */
 
 typedef struct {

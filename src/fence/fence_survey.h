@@ -42,6 +42,10 @@ GPtrArray *msk_fence_survey_unidentified(MskStore *store, const MskFenceFile *fi
 bool msk_fence_survey_host(MskStore *store, const MskFenceFile *file, const MskHost *host,
                            MskFencePlan *plan, GError **error);
 
+/** msk_fence_survey_readers: msk_fence_file_find_reader() for all @hosts. @file: (nullable)
+ *  Returns: (transfer full) a host's uuid to its MskFenceDevice, if it has one. */
+GHashTable *msk_fence_survey_readers(const MskFenceFile *file, const GPtrArray *hosts);
+
 /** msk_fence_device_is_unverifiable: whether msk_fence_plan_keep_verified() will always reject it,
  *  because it cannot say "on". */
 bool msk_fence_device_is_unverifiable(const MskFenceDevice *device);

@@ -129,9 +129,9 @@ explain(const MskFenceDevice *device, const MskChildRun *run, MskChildEnd end, i
 }
 
 bool
-msk_heartbeats_read(const MskFenceDevice *device, const char *agents_dir, int cancel_fd,
-                    const MskHeartbeatReport *const *wanted, size_t n, MskHeartbeatReading *ret,
-                    GError **error)
+msk_storage_heartbeats_read(const MskFenceDevice *device, const char *agents_dir, int cancel_fd,
+                            const MskHeartbeatReport *const *wanted, size_t n,
+                            MskHeartbeatReading *ret, GError **error)
 {
     g_autofree char *path = g_build_filename(agents_dir, device->agent, NULL);
     g_autoptr(GString) input = g_string_new(device->input);

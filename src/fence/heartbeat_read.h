@@ -9,7 +9,8 @@
  *   object=FSID POOL OBJECT                heartbeat 0 read 1200 masakari.beat 1 77 works BOOT
  *   object=FSID POOL OBJECT                heartbeat INDEX invalid|failed MICROSECONDS CAUSE
  *
- * Threads: any; calls are independent of one another. All but msk_heartbeats_read() is pure.
+ * Threads: any; calls are independent of one another. All but msk_storage_heartbeats_read() is
+ * pure.
  */
 
 #include "fence/fence_plan.h"
@@ -34,16 +35,16 @@ typedef struct {
 } MskHeartbeatReading;
 
 /**
- * msk_heartbeats_read: Blocks for about MSK_HEARTBEAT_READ_LIMIT_MS at most. It changes nothing, so
- * an observer may call it.
+ * msk_storage_heartbeats_read: Blocks for about MSK_HEARTBEAT_READ_LIMIT_MS at most. It changes
+ * nothing, so an observer may call it.
  * @cancel_fd: as in MskFenceAgentRun.
  * @wanted: @n reports, at most MSK_HEARTBEAT_MAX_READS. One without an object fails.
  * @ret: (out) @n readings. They are set also on failure: then all have failed.
  * @error: %MSK_ERROR_UNAVAILABLE if the agent has answered for no object.
  */
-bool msk_heartbeats_read(const MskFenceDevice *device, const char *agents_dir, int cancel_fd,
-                         const MskHeartbeatReport *const *wanted, size_t n,
-                         MskHeartbeatReading *ret, GError **error);
+bool msk_storage_heartbeats_read(const MskFenceDevice *device, const char *agents_dir,
+                                 int cancel_fd, const MskHeartbeatReport *const *wanted, size_t n,
+                                 MskHeartbeatReading *ret, GError **error);
 
 /* The lines. Those that are returned end in a newline; those that are parsed have none. */
 

@@ -8,7 +8,7 @@ fence = static_library('fence', 'agent_options.c', 'attribute_rules.c',
   dependencies: fence_dependencies)
 fence_dep = declare_dependency(link_with: fence, dependencies: fence_dependencies)
 
-foreach name : ['attribute_rules', 'blocklist',
+foreach name : ['attribute_rules', 'blocklist', 'heartbeat_read',
     'fence_agent', 'fence_file', 'fence_host', 'fence_pattern', 'fence_plan',
     'fence_survey', 'identity', 'proof']
   test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: fence_dep),

@@ -40,6 +40,7 @@ def test_the_monitor_probes_a_pool_and_with_the_lines_of_the_manual_a_device():
         log = site.dir / "shared" / "monitor.log"
         own.monitor_options.update(site.monitor_options)
         own.monitor_options["storage"]["probes"] += f",block:{device}"
+        own.monitor_options["storage"]["storage_heartbeat"] = "true"
         unit = confined("masakari-instancemonitor", site, f"{program('masakari-instancemonitor')}"
                         f" --config-file {own.config_file(True)} --log-file {log}")
 
@@ -50,7 +51,7 @@ def test_the_monitor_probes_a_pool_and_with_the_lines_of_the_manual_a_device():
             for line in lines:
                 wait_until(lambda line=line: line in log.read_text(), 60, line, 0.2)
 
-        run(unit, "rbd:vms works", f"{device} cannot be checked")
+        run(unit, "rbd:vms works", "heartbeat is written", f"{device} cannot be checked")
         page = (ROOT / "docs/install/ceph.md").read_text()
         run(unit + textwrap.dedent(re.search(r"    \[Service\]\n(    .+\n)+", page)[0]),
             "rbd:vms works", f"{device} works")

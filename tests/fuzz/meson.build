@@ -13,6 +13,7 @@ fuzz_targets = {
   'domain_metadata': libvirt_dep,
   'fence_plan': cluster_dep,
   'health_matrix': monitor_dep,
+  'heartbeat': fence_dep,
   'host_memory': monitor_dep,
   'http_head': net_dep,
   'inflate': net_dep,

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "store/records/heartbeat_states.h"
 #include "store/records/known_senders.h"
 #include "store/records/storage_reports.h"
 #include "store/test_fixture.h"
@@ -792,6 +793,89 @@ test_later_release(void)
     g_assert_cmpstr(host->cause, ==, "with b");
 }
 
+static MskCheckIn *
+heartbeat_writer(void)
+{
+    MskCheckIn *self = monitor(INSTANCES, "cmp1", "m1");
+
+    self->heartbeat = (MskHeartbeatReport){.is_enabled = true, .works = true, .counter = 7};
+    g_assert_true(msk_heartbeat_report_locate(
+        &self->heartbeat, "5f1c0e52-7a34-4c1e-9b0a-0d6f3f6c119e", "vms", "masakari.beat.cmp1"));
+    return self;
+}
+
+static MskHeartbeatState
+heartbeat_state(const Site *self, const MskHost *host)
+{
+    g_autoptr(GHashTable) states = NULL;
+
+    ASSERT_DONE(msk_store_heartbeat_states(self->store, &states, error));
+    return GPOINTER_TO_UINT(g_hash_table_lookup(states, host->uuid));
+}
+
+static void
+test_heartbeat(Site *self, G_GNUC_UNUSED const void *data)
+{
+    g_autoptr(MskCheckIn) as_of_old_api = monitor(INSTANCES, "cmp1", "m1");
+    g_autoptr(MskCheckIn) without = monitor(INSTANCES, "cmp2", "m2");
+    g_autoptr(MskCheckIn) writer = heartbeat_writer();
+    g_autoptr(GPtrArray) writers = NULL;
+
+    msk_check_in_add_problem(without, MSK_PROBLEM_LIMITED, "\"storage_heartbeat\":{}", "");
+    send(self, without);
+    send(self, as_of_old_api);
+    g_assert_cmpint(send(self, writer), ==, MSK_CHECK_IN_STORED);
+    writer->heartbeat.counter++;
+    g_assert_cmpint(send(self, writer), ==, MSK_CHECK_IN_UNCHANGED);
+    MskHostContact found = contact(self, self->cmp1);
+
+    g_assert_true(found.heartbeat.works && found.heartbeat.counter == 7);
+    g_assert_cmpstr(found.boot, ==, "m1");
+    g_assert_false(contact(self, self->cmp2).heartbeat.is_enabled);
+    g_assert_cmpint(heartbeat_state(self, self->cmp1), ==, MSK_HEARTBEAT_STATE_WORKS);
+    g_assert_cmpint(heartbeat_state(self, self->cmp2), ==, MSK_HEARTBEAT_STATE_NONE);
+
+    pass(self, 120);
+    ASSERT_DONE(msk_store_heartbeat_writers(self->store, &writers, error));
+    const MskHeartbeatHost *listed = g_ptr_array_index(writers, 0);
+
+    g_assert_true(writers->len == 1 && listed->heartbeat.works && !listed->is_on_time);
+    g_assert_cmpstr(listed->heartbeat.object, ==, "masakari.beat.cmp1");
+}
+
+static void
+test_heartbeat_of_an_ended_monitor(Site *self, G_GNUC_UNUSED const void *data)
+{
+    g_autoptr(MskCheckIn) writer = heartbeat_writer();
+    g_autoptr(MskCheckIn) other = monitor(PROCESSES, "cmp1", "m1");
+
+    send(self, writer);
+    pass(self, 60);
+    send(self, other);
+    g_assert_true(contact(self, self->cmp1).heartbeat.works);
+    pass(self, 60);
+    send(self, other);
+    g_assert_false(contact(self, self->cmp1).heartbeat.works);
+
+    writer->counter++;
+    writer->is_stopped = true;
+    send(self, writer);
+    g_assert_false(contact(self, self->cmp1).heartbeat.works);
+    g_assert_cmpint(heartbeat_state(self, self->cmp1), ==, MSK_HEARTBEAT_STATE_UNWRITTEN);
+
+    writer->counter++;
+    writer->is_shutting_down = true;
+    send(self, writer);
+    pass(self, 60);
+    send(self, other);
+    g_assert_true(contact(self, self->cmp1).heartbeat.works);
+
+    pass(self, 180);
+    set_boot(other, "next");
+    send(self, other);
+    g_assert_false(contact(self, self->cmp1).heartbeat.works);
+}
+
 #define ADD(name, test) g_test_add("/monitors/" name, Site, NULL, set_up, test, tear_down)
 
 int
@@ -812,6 +896,8 @@ main(int argc, char **argv)
     ADD("containers-and-closer-names", test_containers_and_closer_names);
     ADD("expiry", test_expiry);
     ADD("interval-and-shutdown", test_interval_and_shutdown);
+    ADD("heartbeat", test_heartbeat);
+    ADD("the-heartbeat-of-an-ended-monitor-does-not-count", test_heartbeat_of_an_ended_monitor);
     ADD("peers", test_peers);
     ADD("cluster", test_cluster);
     ADD("corosync", test_corosync);

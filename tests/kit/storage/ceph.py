@@ -8,11 +8,14 @@ Its daemons run on a throw-away host and end with it. The manager has no modules
 normal; Nova needs it for `ceph df`.
 """
 import base64
+import contextlib
 import json
 import os
 import pathlib
+import signal
 import socket
 import struct
+import typing
 import uuid
 
 from kit.daemon import SYSTEM_PATH
@@ -23,6 +26,7 @@ from kit.services import write_config
 
 INSTANCE_POOL, VOLUME_POOL = POOLS = ("vms", "volumes")
 USER = "openstack"
+HEARTBEAT_USER = "beat"
 LIMIT_S = 300
 CLOCK_SHIFT = BUILD / "tests" / "kit" / "clock_shift.so"
 READER = pathlib.Path(__file__).with_name("ceph_reader.py")
@@ -37,6 +41,8 @@ CAPS = {
     "client.admin": {"mon": "allow *", "mgr": "allow *", "osd": "allow *", "mds": "allow *"},
     f"client.{USER}": {"mon": "profile rbd",
                        "osd": ", ".join(f"profile rbd pool={pool}" for pool in POOLS)},
+    # As in docs/install/ceph.md.
+    f"client.{HEARTBEAT_USER}": {"mon": "allow r", "osd": "allow r object_prefix masakari.beat."},
 }
 
 
@@ -107,6 +113,30 @@ class Ceph:
         RBD lock leaves, looks alike: its random number stands in the place of the prefix length."""
         ranges = json.loads(self.run("ceph", "osd", "dump", "-f", "json"))["range_blocklist"]
         return f"cidr:{address}:0/32" in ranges
+
+    @contextlib.contextmanager
+    def stalled(self) -> typing.Iterator[None]:
+        """Its only OSD makes no progress inside this block."""
+        osd, = (each for each in self._programs if each.name.endswith("ceph-osd"))
+        osd.hang()
+        try:
+            yield
+        finally:
+            osd.signal(signal.SIGCONT)
+
+    @contextlib.contextmanager
+    def full(self, pool: str) -> typing.Iterator[None]:
+        """A pool is over its quota inside this block."""
+        def set_quota(n_bytes: int) -> None:
+            self.run("ceph", "osd", "pool", "set-quota", pool, "max_bytes", n_bytes)
+            wait_until(lambda: ("full" in self.run("ceph", "osd", "pool", "ls", "detail"))
+                       == (n_bytes > 0), LIMIT_S, f"the quota of {pool} to take effect", 1)
+
+        try:
+            set_quota(1)
+            yield
+        finally:
+            set_quota(0)
 
     def disk(self, pool: str, image: str) -> RbdWitness:
         """The image of a guest that runs witness.S."""

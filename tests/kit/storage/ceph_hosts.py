@@ -16,7 +16,7 @@ from kit.kvm.witness import Witness
 from kit.machines.openstack import Unpacked
 from kit.pacemaker.fencing import plug, write_devices
 from kit.services import program
-from kit.storage.ceph import INSTANCE_POOL, USER, Ceph
+from kit.storage.ceph import HEARTBEAT_USER, INSTANCE_POOL, USER, Ceph
 
 NETWORK = "10.77.0"
 AGENT = "fence_ceph_blocklist"
@@ -27,6 +27,12 @@ def add_agent(directory, switch):
     command = shlex.join(switch.command([program(AGENT)]))
     (directory / AGENT).write_text(f'#!/bin/sh\nexec {command} "$@"\n', encoding="utf-8")
     (directory / AGENT).chmod(0o755)
+
+
+def heartbeat_reader(ceph):
+    """The section of fencing.conf that reads the storage heartbeats of all hosts."""
+    return {"* heartbeat": {"agent": AGENT, "heartbeat_only": "true", "conf": ceph.config,
+                            "username": HEARTBEAT_USER}}
 
 
 def rbd_disk(ceph, image, monitor):
