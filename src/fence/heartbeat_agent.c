@@ -10,6 +10,7 @@
 #include "fence/heartbeat_read.h"
 
 #define PAUSE_US 2000
+#define CAP      "osd 'allow r object_prefix " MSK_HEARTBEAT_PREFIX "'"
 
 typedef struct {
     MskRadosRead *read; /* (nullable) NULL once it is answered */
@@ -18,12 +19,23 @@ typedef struct {
 } Read;
 
 static void
-on_limit(G_GNUC_UNUSED int number)
+give_up(const char *text)
 {
-    static const char text[] = "Failed: Ceph has not answered within 3 s\n";
+    _exit(write(STDERR_FILENO, text, strlen(text)) < 0 ? 2 : 1);
+}
 
-    G_STATIC_ASSERT(MSK_HEARTBEAT_READ_LIMIT_MS == 3000);
-    _exit(write(STDERR_FILENO, text, sizeof text - 1) < 0 ? 2 : 1);
+static void
+on_connecting_too_long(G_GNUC_UNUSED int number)
+{
+    give_up("Failed: no Ceph monitor has answered in time\n");
+}
+
+/* The OSDs give no answer at all to a user without any cap for them, such as the blocklist's. */
+static void
+on_reading_too_long(G_GNUC_UNUSED int number)
+{
+    give_up("Failed: the pool has not answered in time, or the reader's key lacks the cap " CAP
+            "\n");
 }
 
 static void
@@ -52,8 +64,7 @@ failure(const MskHeartbeatReport *wanted, int code)
     return unread(
         MSK_HEARTBEAT_FAILED,
         code == EPERM || code == EACCES
-            ? g_strdup_printf("the reader's key may not read pool %s; give it the cap "
-                              "osd 'allow r object_prefix " MSK_HEARTBEAT_PREFIX "'",
+            ? g_strdup_printf("the reader's key may not read pool %s; give it the cap " CAP,
                               wanted->pool)
             : g_strdup_printf("pool %s cannot be read: %s", wanted->pool, g_strerror(code)));
 }
@@ -110,7 +121,7 @@ msk_heartbeat_agent_run(const MskRadosAccess *access, const GArray *wanted)
 {
     GError *error = NULL;
 
-    (void) signal(SIGALRM, on_limit); /* the number is valid */
+    (void) signal(SIGALRM, on_connecting_too_long); /* the number is valid */
     (void) alarm(MSK_HEARTBEAT_READ_LIMIT_MS / 1000);
     MskRados *rados = msk_rados_connect(access, &error);
 
@@ -118,6 +129,7 @@ msk_heartbeat_agent_run(const MskRadosAccess *access, const GArray *wanted)
         g_printerr("Failed: %s\n", error->message);
         _exit(1);
     }
+    (void) signal(SIGALRM, on_reading_too_long);
     const char *fsid = msk_rados_fsid(rados);
     Read *reads = g_new0(Read, wanted->len);
 

@@ -146,7 +146,10 @@ def test_the_reader_and_the_findings():
         one(warnings(username="nobody"), "WARNING", SUBJECT, "h1", "h2", "cannot connect")
         one(warnings(username=USER), "OK", SUBJECT, "advances on 2 of 3 hosts")
         run("ceph", "auth", "caps", f"client.{HEARTBEAT_USER}", "mon", "allow r")
-        one(warnings(), "WARNING", SUBJECT, "h1 cannot be read", "object_prefix")
+        one(warnings(), "WARNING", SUBJECT, "h1", "h2", "lacks the cap osd")
+        run("ceph", "auth", "caps", f"client.{HEARTBEAT_USER}", "mon", "allow r",
+            "osd", "allow r object_prefix other.")
+        one(warnings(), "WARNING", SUBJECT, "h1", "may not read pool vms")
 
         services.options["checks"]["interval"] = 1
         site.engine()
