@@ -40,6 +40,7 @@ engine = static_library('engine',
   'nova/move_target.c', 'nova/shared_reads.c', 'plan/repack.c', 'plan/room.c', 'plan/steering.c',
   'plan/room_watch.c', 'plan/shared_plan.c', 'plan/survey.c', 'planned/next_step.c',
   'plan/room_search.c', 'plan/room_survey.c', 'planned/room_work.c',
+  'nova/beat_run.c', 'host/outliving.c', 'failure/outliving_watch.c',
   'planned/migration_watch.c', 'planned/step_method.c', 'planned/work_targets.c',
   'planned/work_commands.c', 'planned/work_plan.c', 'planned/work_run.c', 'planned/work_step.c',
   'settings/engine_flows.c', 'settings/engine_settings.c', 'settings/recovery_flow.c',
@@ -54,6 +55,7 @@ foreach name : [
     'instance/next_step', 'instance/restart_decision',
     'libvirt/guest_facts', 'libvirt/host_boot', 'loop/engine_lock', 'move/pace',
     'nova/evacuation_step', 'nova/heartbeats', 'nova/instance_actions', 'nova/nova_facts',
+    'nova/beat_run',
     'nova/refusals', 'planned/migration_watch', 'planned/step_method',
     'plan/instance_rules', 'plan/planner', 'settings/engine_settings', 'settings/recovery_flow']
   place = name.split('/')

@@ -40,6 +40,7 @@ static const char *const names[SIM_N_EXEMPTIONS] = {
     [SIM_EXEMPT_CRASH_DURING_REBOOT] = "crash-during-reboot",
     [SIM_EXEMPT_MIGRATION_AFTER_IO_ERROR] = "migration-after-io-error",
     [SIM_EXEMPT_REPAIR_DURING_HOLD] = "repair-during-hold",
+    [SIM_EXEMPT_FALSE_PROOF] = "false-proof",
 };
 
 static unsigned *n_simulations;        /* for each exemption; shared by all processes of a run */

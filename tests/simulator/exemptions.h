@@ -51,6 +51,7 @@ typedef enum {
 
     /* Limits that apply only to a scenario that names them. */
     SIM_EXEMPT_REPAIR_DURING_HOLD,
+    SIM_EXEMPT_FALSE_PROOF,
     SIM_N_EXEMPTIONS,
 } SimExemption;
 

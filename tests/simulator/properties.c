@@ -63,7 +63,8 @@ check_request(SimServer *server, const char *what)
         server->impaired_life = server->life;
         return;
     }
-    if (is_healthy && strcmp(what, "start") != 0 && strcmp(what, "mark as active") != 0) {
+    if (is_healthy && strcmp(what, "start") != 0 && strcmp(what, "mark as active") != 0 &&
+        !sim_exempt_if_named(strcmp(what, "evacuate") == 0, SIM_EXEMPT_FALSE_PROOF)) {
         sim_fail_in(strcmp(what, "evacuate") == 0 ? SIM_GRADE_FIRST : sim_grade(server),
                     "request to %s %s, which runs on %s", what, server->uuid, server->host->name);
     }
@@ -76,10 +77,22 @@ sim_runs_once_more(const SimServer *server)
            sim_grade(server) == SIM_GRADE_THIRD;
 }
 
+static bool
+runs_twice(const SimServer *server)
+{
+    return (server->copies & (server->copies - 1)) != 0;
+}
+
+static bool
+is_doubled_by_false_proof(const SimServer *server)
+{
+    return sim_exempt_if_named(runs_twice(server), SIM_EXEMPT_FALSE_PROOF);
+}
+
 void
 check_copies(const SimServer *server)
 {
-    if ((server->copies & (server->copies - 1)) != 0) {
+    if (runs_twice(server) && !is_doubled_by_false_proof(server)) {
         sim_fail_in(SIM_GRADE_FIRST, "%s runs twice", server->uuid);
     }
 }
@@ -164,6 +177,9 @@ check_act(SimAct act, const SimHost *host)
     };
     const char *reason = act <= SIM_ACT_EVACUATE ? find_sign_of_life(host) : NULL;
 
+    if (sim_exempt_if_named(reason != NULL && act == SIM_ACT_EVACUATE, SIM_EXEMPT_FALSE_PROOF)) {
+        reason = NULL;
+    }
     /* A host that has never died, and that nobody has reported, is fenced only if it is frozen. */
     if (act <= SIM_ACT_EVACUATE && sim_is_set(SIM_CHECK_DEVICES) && host->n_deaths == 0 &&
         host->reported_gone_us == 0 && !sim_probe_justifies_fencing(host) &&
@@ -319,7 +335,7 @@ check_finished(const MskNotification *notification, const GPtrArray *down)
         if (g_strcmp0(server->requested_by, request) == 0 &&
             server->seen_us <= server->requested_us && !is_of_another(server, notification) &&
             server->wish != SIM_WISH_DELETED && !sim_may_stay_off(server) && !is_left_to_record &&
-            !sim_runs_once_more(server)) {
+            !sim_runs_once_more(server) && !is_doubled_by_false_proof(server)) {
             sim_fail_in(
                 sim_grade(server),
                 "finished, and nobody has seen %s as its owner wants it: it should %s, and is %s",

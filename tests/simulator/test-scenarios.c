@@ -249,6 +249,16 @@ report_until_accepted(SimHost *host)
     }
 }
 
+/* @names: of the hosts that its cluster has lost together with it, between commas. */
+static void
+report_with(SimHost *host, const char *names)
+{
+    g_autofree char *payload = g_strdup_printf(
+        "{\"event\": \"STOPPED\", \"host_status\": \"NORMAL\", \"lost_with\": \"%s\"}", names);
+
+    (void) sim_post_host(host, SIM_HOST_STOPPED, payload, sim_now_us(), NULL);
+}
+
 /* What is done through the API. */
 static bool
 happen_to_row(SimHost *host, const char *what)
@@ -416,6 +426,16 @@ begin_maintenance(SimHost *host)
     return true;
 }
 
+/* Between the two steps in which a host is taken back. */
+static bool
+begin_maintenance_once_forced_up(SimHost *host)
+{
+    while (host->forced_down) {
+        sim_sleep(SECOND / 10);
+    }
+    return begin_maintenance(host);
+}
+
 /* A drain that succeeds ends with a maintenance. */
 static void
 follow_drain(void *data)
@@ -562,6 +582,7 @@ run_command(char **words)
                     {"release", release},
                     {"return", take_back},
                     {"maintenance", begin_maintenance},
+                    {"maintenance-once-forced-up", begin_maintenance_once_forced_up},
                     {"end-maintenance", end_maintenance},
                     {"drain", drain},
                     {"move-back", move_back},
@@ -652,6 +673,20 @@ keep_unlisted(char **words)
             sim_fail("%s is listed as down", words[1]);
         }
     }
+}
+
+/* @words: <host> yes|no [<seconds until which that has to be so>] */
+static void
+check_twice(char **words)
+{
+    do {
+        g_autoptr(MskHostRecord) record = sim_host_status(words[0]);
+
+        if ((record->evidence.refuted_at.us != 0) != g_str_equal(words[1], "yes")) {
+            sim_fail("may_run_twice of %s is not '%s'", words[0], words[1]);
+        }
+        sim_sleep(SECOND / 2);
+    } while (words[2] != NULL && sim_now_us() <= duration(words[2]));
 }
 
 /* @words: <host> <server> <words that the line of its step has>... */
@@ -798,6 +833,8 @@ happen(void *data)
         if (g_strcmp0(sim_find_host(words[3])->disabled_reason, words[4]) != 0) {
             sim_fail("%s is not disabled with the reason '%s'", words[3], words[4]);
         }
+    } else if (strcmp(words[2], "expect-twice") == 0) {
+        check_twice(words + 3);
     } else if (strcmp(words[2], "expect-calls") == 0) {
         if (cloud.n_calls > strtoul(words[3], NULL, 10)) {
             sim_fail("Nova has got %u calls, more than %s", cloud.n_calls, words[3]);
@@ -828,6 +865,8 @@ happen(void *data)
         if (sim_find_server(words[3])->life - 1 != strtoul(words[4], NULL, 10)) {
             sim_fail("%s was started %u times", words[3], sim_find_server(words[3])->life - 1);
         }
+    } else if (strcmp(words[3], "reported-with") == 0) {
+        report_with(sim_find_host(words[2]), words[4]);
     } else if (strcmp(words[3], "clock-steps") == 0) {
         sim_find_host(words[2])->clock_us += duration(words[4]);
     } else if (strcmp(words[2], "expect-order") == 0) {

@@ -36,6 +36,9 @@ typedef struct {
     /* Another host has been heard without a break from this moment until after this one fell
      * silent. 0 if there is none; it is only looked for while this host is silent. */
     int64_t peers_since_us;
+    /* It has missed no heartbeat from before the first moment until after the second; or 0. */
+    int64_t unbroken_since_us;
+    int64_t unbroken_until_us;
     bool is_forced_down; /* in Nova, which then takes it for dead whatever it reports */
     bool is_disabled;    /* in Nova */
     bool is_undecided;   /* what ended its last silence may be a sign; that shows within 20 s */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/liveness.h"
 
+#include "engine/host/outliving.h"
 #include "engine/settings/time_limits.h"
 
 bool
@@ -476,26 +477,18 @@ add_silence(MskHostRecord *record, const MskLifeCheck *check)
     return evidence->absence != before;
 }
 
-/* Whether the host has run all through the beginning of its evacuation. Its check-ins show that by
- * their boot ID. Without them it is a heartbeat that comes sooner than any host boots. */
+/* A boot that its monitors have seen beats the heartbeats. */
 static bool
 has_outlived_evacuation(const MskHostRecord *record, const MskLifeCheck *check)
 {
-    const MskHostContact *contact = &check->contact;
-    MskProof proof = msk_host_proof(record);
+    const MskHostEvidence *evidence = &record->evidence;
+    bool has_booted = msk_is_later(check->contact.boot_seen_at, evidence->missing_since) ||
+                      (evidence->alive_source == MSK_SIGN_BOOT &&
+                       msk_is_later(evidence->alive_at, evidence->missing_since));
 
-    /* The blocklist is meant for a host that may run. */
-    if ((record->state != MSK_HOST_EVACUATING && record->state != MSK_HOST_DOWN &&
-         record->state != MSK_HOST_RETURNING) ||
-        record->storage.cut_off != NULL) {
-        return false;
-    }
-    if (contact->seen_at.us != 0) {
-        return msk_is_later(record->evacuating_at, contact->boot_seen_at) &&
-               msk_age_us(record->evacuating_at, contact->seen_at) > MSK_SETTLE_US;
-    }
-    return check->has_heartbeats && msk_life_check_has_sign(check) && msk_proof_stays_off(&proof) &&
-           msk_age_us(record->evidence.proof_at, check->now) < MSK_PROOF_FRESH_US;
+    return msk_was_evacuated_as_off(record) &&
+           (msk_checks_in_with_old_boot(record, &check->contact) ||
+            (!has_booted && msk_judge_beats(record, check) == MSK_BEATS_UNBROKEN));
 }
 
 static bool

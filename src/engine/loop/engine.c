@@ -8,6 +8,7 @@
 #include "engine/core/records.h"
 #include "engine/failure/device_watch.h"
 #include "engine/failure/observer_watch.h"
+#include "engine/failure/outliving_watch.h"
 #include "engine/failure/silence_watch.h"
 #include "engine/failure/storage_watch.h"
 #include "engine/host/host_table.h"
@@ -517,6 +518,7 @@ take_next_steps(MskEngine *self)
         }
     }
     msk_watch_storage(&self->context, self->jobs, &overview);
+    msk_watch_outliving(&self->context, self->jobs, &overview);
     msk_watch_instances(self->jobs, &overview);
     msk_watch_start_order(self->jobs, &overview);
     if (informs_views(self)) {

@@ -40,6 +40,7 @@ set_service(const MskRecoveryContext *context, MskComputeCall *call,
     MskHeartbeats *heartbeats = msk_nova_state(context)->heartbeats;
     MskComputeCall reading = {.request_id = call->request_id};
 
+    msk_heartbeats_will_change(heartbeats, service, msk_now_us());
     if (!msk_compute_set_service(context->compute, call, service, change, error)) {
         return false;
     }

@@ -3,6 +3,7 @@
 
 #include "base/task.h"
 #include "compute/nova_client.h"
+#include "engine/nova/beat_run.h"
 #include "engine/settings/time_limits.h"
 #include "store/tables/host.h"
 
@@ -41,6 +42,7 @@ typedef struct {
     int64_t interval_us;     /* the shortest between two reports; 0: not known */
     bool is_steady;          /* its last two reports came without a break */
     int64_t steady_since_us; /* it was seen to report without a break from then on */
+    MskBeatRun run;
 } Service;
 
 struct MskHeartbeats {
@@ -168,6 +170,15 @@ on_change(Service *self, const MskComputeService *seen, int64_t asked_us)
     self->since_us = asked_us;
 }
 
+static void
+add_to_run(Service *self, const MskComputeService *seen, bool is_edit, int64_t asked_us)
+{
+    const MskBeatReading reading = {asked_us, seen->updated_us, is_edit, seen->up,
+                                    seen->forced_down};
+
+    msk_beat_run_add(&self->run, &reading);
+}
+
 /* With servicegroup_driver = mc, Nova then shows the time of the last edit again. */
 static bool
 has_expired_in_memcached(const Service *self, const MskComputeService *seen)
@@ -198,6 +209,7 @@ add(MskHeartbeats *self, GHashTable *table, const char *key, const MskComputeSer
             self->revived_us = asked_us;
         }
     }
+    add_to_run(service, seen, service->seen_us != 0 && is_edited(service, seen), asked_us);
     service->seen_us = asked_us;
     service->up_since_us = service->up ? service->up_since_us : asked_us;
     service->steady_since_us = service->up ? service->steady_since_us : asked_us;
@@ -325,6 +337,16 @@ msk_heartbeats_took_us(MskHeartbeats *self)
     return took_us;
 }
 
+int64_t
+msk_heartbeats_nova_time(MskHeartbeats *self)
+{
+    g_mutex_lock(&self->lock);
+    int64_t stamp = self->newest_stamp;
+
+    g_mutex_unlock(&self->lock);
+    return stamp;
+}
+
 static void
 query_nova(MskHeartbeats *self, MskCompute *compute)
 {
@@ -409,6 +431,20 @@ msk_heartbeats_revived_us(MskHeartbeats *self)
 }
 
 void
+msk_heartbeats_will_change(MskHeartbeats *self, const MskComputeService *seen, int64_t asked_us)
+{
+    g_mutex_lock(&self->lock);
+    Service *service = g_hash_table_lookup(self->services, seen->host);
+
+    if (service != NULL) {
+        add_to_run(service, seen, is_edited(service, seen), asked_us);
+    } else {
+        add(self, self->services, seen->host, seen, asked_us);
+    }
+    g_mutex_unlock(&self->lock);
+}
+
+void
 msk_heartbeats_changed(MskHeartbeats *self, const MskComputeService *seen, int64_t asked_us)
 {
     g_mutex_lock(&self->lock);
@@ -417,6 +453,7 @@ msk_heartbeats_changed(MskHeartbeats *self, const MskComputeService *seen, int64
     if (service != NULL && asked_us >= service->seen_us) {
         service->stamp = seen->updated_us;
         service->changes = CHANGES_NONE;
+        add_to_run(service, seen, true, asked_us);
         take_settings(service, seen);
     }
     g_mutex_unlock(&self->lock);
@@ -569,6 +606,8 @@ msk_heartbeats_judge(MskHeartbeats *self, const char *host, int64_t silence_us, 
         life.interval_us = service->interval_us;
         life.stamp_age_us = service->stamp > 0 ? self->newest_stamp - service->stamp : 0;
         life.peers_since_us = is_quiet(service) ? find_peers_since(self, service) : 0;
+        life.unbroken_since_us = service->run.since_us;
+        life.unbroken_until_us = service->run.until_us;
         life.is_undecided = service->changes == CHANGES_ONE &&
                             service->seen_us - service->since_us < MSK_NOVA_HEARTBEAT_US;
     }

@@ -68,6 +68,10 @@ void msk_heartbeats_set_segments(MskHeartbeats *self, const GPtrArray *hosts, in
 /** msk_heartbeats_took_us: how long Nova has needed for the last list. */
 int64_t msk_heartbeats_took_us(MskHeartbeats *self);
 
+/** msk_heartbeats_nova_time: Returns: the newest time in the last list, so Nova's clock is past it.
+ */
+int64_t msk_heartbeats_nova_time(MskHeartbeats *self);
+
 /** msk_heartbeats_is_down: msk_services_are_down(), by the last list; not for nova-compute. */
 bool msk_heartbeats_is_down(MskHeartbeats *self, const char *binary);
 
@@ -80,6 +84,11 @@ bool msk_heartbeats_takes_servers(MskHeartbeats *self, const char *host);
 /** msk_heartbeats_revived_us: Returns: when a service that was down, or forced down, last seemed to
  * report, on msk_now_us(); 0: never. */
 int64_t msk_heartbeats_revived_us(MskHeartbeats *self);
+
+/** msk_heartbeats_will_change: the engine is about to edit a service, which overwrites the time of
+ *  its last heartbeat. @seen: the service as it is now. */
+void msk_heartbeats_will_change(MskHeartbeats *self, const MskComputeService *seen,
+                                int64_t asked_us);
 
 /** msk_heartbeats_changed: the engine itself has edited a service, which does not interrupt its
  *  silence. @seen: the service as it is afterwards. */
