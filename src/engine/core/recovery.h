@@ -88,6 +88,7 @@ typedef struct MskRecovery {
     unsigned n_starts;       /* of an instance, by this attempt */
     int64_t postponed_us;    /* the pause in its crash loop, for which this attempt has ended */
     bool has_found_it_alive;
+    MskRecordTime began_at;   /* of a host's attempt */
     MskWallTime next_attempt; /* as its record has planned it; 0: none */
 } MskRecovery;
 

@@ -99,11 +99,17 @@ msk_end_host_attempt(MskRecordChange *change, void *data)
     }
     /* A failure that has begun since the host was found alive does not wait. */
     bool is_new_failure = recovery->has_found_it_alive && !msk_host_is_alive(record);
+    /* Nor do open moves whose target may have been proven off meanwhile; see follow_proof(). */
+    bool has_new_proof = record->has_open_moves && !msk_attempts_are_over(&record->attempts) &&
+                         msk_is_later(record->attempts.next, recovery->began_at) &&
+                         !msk_is_later(record->attempts.next, change->now);
 
     record->failure = g_strdup(recovery->message);
     msk_attempts_note_end(&record->attempts, recovery, change->now);
     if (is_new_failure) {
         record->attempts.next = (MskRecordTime){0};
+    } else if (has_new_proof) {
+        record->attempts.next = change->now;
     } else if (record->has_open_moves && record->attempts.n_failed > 1 &&
                !msk_attempts_are_over(&record->attempts)) {
         /* Nothing announces that Nova has ended an evacuation, or that it has stalled. */
@@ -635,6 +641,7 @@ msk_recover_host(MskRecovery *recovery)
         return;
     }
     recovery->is_attempt = true;
+    recovery->began_at = begun.now;
     recovery->failed_at = failure_time(begun.host);
     self.missing_since = begun.host->evidence.missing_since;
     if (beginning.start == START_HELD) {

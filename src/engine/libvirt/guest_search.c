@@ -107,7 +107,7 @@ msk_sighting_may_hide(const MskSighting *self, const MskKvmHost *source)
 {
     const MskKvmHost *host = self->host;
 
-    return self->error != NULL && !host->is_off && !host->on_maintenance &&
+    return self->error != NULL && !host->is_off && !host->has_no_power && !host->on_maintenance &&
            g_strcmp0(host->segment_uuid, source->segment_uuid) == 0 &&
            msk_host_may_have_received(host, source);
 }

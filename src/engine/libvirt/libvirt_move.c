@@ -118,7 +118,7 @@ find_blocker(const Try *try)
         bool may_hide = try->is_unexplained ? msk_sighting_may_hide_since_boot(one, &source)
                                             : msk_sighting_may_hide(one, &source);
 
-        if (is_target ? one->error != NULL && !host->is_off : may_hide) {
+        if (is_target ? one->error != NULL && !host->is_off && !host->has_no_power : may_hide) {
             return msk_sighting_describe_silence(one, is_target);
         }
     }

@@ -303,7 +303,7 @@ query_host(void *data, unsigned i)
     MskComputeCall call = {.request_id = self->survey->call.request_id};
     MskNode node = {0};
 
-    if (host->is_suspected || !host->is_in_service ||
+    if (host->is_suspected || host->is_unheard || !host->is_in_service ||
         !msk_compute_get_node(compute, &call, host->name, &node, &self->errors[i])) {
         return;
     }

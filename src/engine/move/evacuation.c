@@ -6,6 +6,7 @@
 #include "engine/core/life_check.h"
 #include "engine/core/records.h"
 #include "engine/host/gates.h"
+#include "engine/plan/neighbours.h"
 #include "engine/settings/time_limits.h"
 
 static void
@@ -334,7 +335,10 @@ msk_evacuation_find_closed(const MskEvacuation *self, const char *target)
 
     /* A recovery that was stopped sends no request. */
     (void) msk_recovery_change_in(self->recovery, &scope, find_closed, (void *) &closed, NULL);
-    return closed;
+    return closed == NULL && self->plan != NULL &&
+                   msk_is_unheard(self->recovery, self->plan->survey, target)
+               ? "the host on which it is to run was lost together with a failed host"
+               : closed;
 }
 
 /* ---- how many moves are under way -------------------------------------------------------- */

@@ -5,6 +5,7 @@
 #include "engine/core/records.h"
 #include "engine/move/move_order.h"
 #include "engine/move/move_turn.h"
+#include "engine/plan/neighbours.h"
 #include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
 #include "store/records/storage_reports.h"
@@ -218,8 +219,7 @@ consult_planner(MskEvacuation *self)
     MskRecovery *recovery = self->recovery;
     g_autoptr(MskSurvey) hosts = msk_survey_new(MSK_SURVEY_RECOVERY);
 
-    if (MSK_RECOVERY_RETRY(recovery, msk_survey_load_hosts, hosts, recovery->context) !=
-        MSK_STORE_DONE) {
+    if (!msk_load_targets(recovery, hosts)) {
         return MSK_STOPPED;
     }
     list_targets(self, hosts);

@@ -5,6 +5,8 @@
 #include "engine/core/versioned_events.h"
 #include "engine/move/move_order.h"
 #include "engine/move/move_round.h"
+#include "engine/plan/forecast.h"
+#include "engine/plan/neighbours.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/host_states.h"
 #include "store/records/reserved_hosts.h"
@@ -290,8 +292,7 @@ use_reserved_hosts(Moving *self)
     if (msk_evacuation_wait_until_safe(self->evacuation, NULL) == MSK_STOPPED ||
         MSK_RECOVERY_STORE(recovery, msk_store_reserved_find, recovery->ref.notification_uuid,
                            &taken) == MSK_STORE_FAILED ||
-        MSK_RECOVERY_RETRY(recovery, msk_survey_load_hosts, survey, recovery->context) !=
-            MSK_STORE_DONE) {
+        !msk_load_targets(recovery, survey)) {
         return;
     }
     g_autoptr(GPtrArray) hosts = list_candidates(self->evacuation, survey, taken);
@@ -336,6 +337,36 @@ go(Moving *self, MskWay way)
     } else {
         run_round(self, NULL);
     }
+    self->outcome = msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : self->outcome;
+}
+
+/* Whether another host could have helped. */
+static bool
+lacks_hosts(const Moving *self)
+{
+    for (unsigned i = 0; i < self->evacuation->moves->len; i++) {
+        const MskMove *move = msk_move_at(self->evacuation, i);
+
+        if (move->row->status == MSK_MOVE_FAILED && move->is_held &&
+            msk_verdict_lacks_host(&move->verdict)) {
+            return true;
+        }
+    }
+    return self->n_rounds == 0;
+}
+
+/* A neighbour that lives is heard within seconds, and the next attempt is minutes away. */
+static void
+go_first_way(Moving *self, MskWay way)
+{
+    g_autoptr(MskSurvey) hosts = NULL;
+
+    do {
+        g_clear_pointer(&hosts, msk_survey_free);
+        hosts = msk_load_unheard(self->recovery);
+        go(self, way);
+    } while (hosts != NULL && self->outcome == MSK_RETRY_LATER && lacks_hosts(self) &&
+             msk_wait_for_unheard(self->recovery, hosts));
     self->outcome = msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : self->outcome;
 }
 
@@ -396,7 +427,7 @@ msk_move_by_method(MskEvacuation *evacuation)
 
     msk_recovery_event(self.recovery, MSK_EVENT_EVACUATING, MSK_DETAILS("instances", uuids));
     evacuation->spares_last_resort = method->second == MSK_WAY_RESERVED;
-    go(&self, method->first);
+    go_first_way(&self, method->first);
     evacuation->spares_last_resort = false;
     bool has_last_resort = msk_round_has_spared_last_resort(evacuation);
 

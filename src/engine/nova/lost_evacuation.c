@@ -11,6 +11,7 @@
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/nova_state.h"
 #include "engine/nova/nova_survey.h"
+#include "engine/plan/neighbours.h"
 #include "engine/settings/time_limits.h"
 #include "store/tables/host_rows.h"
 
@@ -49,6 +50,13 @@ may_have_booted(MskRecovery *recovery, const MskHostRecord *status)
     return check.life.is_undecided || (view.status != NULL && msk_host_is_alive(view.status));
 }
 
+/* A gate can hold its recovery for minutes, which does not make it any less off. */
+static bool
+is_off_at_gates(const MskHostRecord *status)
+{
+    return msk_host_state_is_undecided(status->state) && msk_host_is_proven_off(status);
+}
+
 /* Whether a request that waits in RabbitMQ for @name will not be taken for a while.
  * @status: (nullable) */
 static bool
@@ -62,7 +70,7 @@ stays_off(MskRecovery *recovery, const char *name, const MskHostRecord *status)
     bool has_passed_gates = status->state == MSK_HOST_EVACUATING ||
                             status->state == MSK_HOST_DOWN || msk_host_record_awaits_boot(status);
 
-    if (msk_proof_stays_off(&proof) && has_passed_gates) {
+    if ((msk_proof_stays_off(&proof) && has_passed_gates) || is_off_at_gates(status)) {
         return !may_have_booted(recovery, status);
     }
     MskLife life =
@@ -136,6 +144,11 @@ has_failed_since(MskRecovery *recovery, const MskHostRecord *status, int64_t nov
 {
     MskRecordTime off_at = status->evidence.off_at;
 
+    /* One that has been evacuated for this failure was out of use, however new its proof is. */
+    if (is_off_at_gates(status) &&
+        msk_is_later(status->evidence.missing_since, status->evacuating_at)) {
+        off_at = msk_later_of(off_at, status->evidence.proof_at);
+    }
     off_at = off_at.us != 0 ? msk_time_add(off_at, MSK_NOVA_HEARTBEAT_US) : off_at;
     off_at = msk_later_of(status->evacuating_at, off_at);
     /* The blocklist says nothing about an instance that was only arriving. */
@@ -416,8 +429,9 @@ msk_evacuation_find_open(MskRecovery *recovery, const MskServer *server, const G
 }
 
 char *
-msk_evacuation_find_dead_end(MskRecovery *recovery)
+msk_evacuation_find_dead_end(const MskEvacuation *evacuation)
 {
+    MskRecovery *recovery = evacuation->recovery;
     const MskRecoveryContext *context = recovery->context;
     MskHeartbeats *services = msk_nova_state(context)->heartbeats;
     g_autoptr(GPtrArray) failed = NULL;
@@ -432,6 +446,15 @@ msk_evacuation_find_dead_end(MskRecovery *recovery)
         if (!g_str_equal(name, recovery->host->name) &&
             msk_heartbeats_refresh(services, context->compute, MSK_GATE_POLL_US) &&
             msk_heartbeats_takes_servers(services, name)) {
+            return g_strdup(name);
+        }
+    }
+    g_autoptr(GPtrArray) unheard = msk_list_unheard(recovery, evacuation->plan->survey);
+
+    for (unsigned i = 0; i < unheard->len; i++) {
+        const char *name = ((const MskTarget *) g_ptr_array_index(unheard, i))->name;
+
+        if (msk_heartbeats_takes_servers(services, name)) {
             return g_strdup(name);
         }
     }

@@ -63,8 +63,9 @@ MskOpenEvacuation msk_evacuation_find_open(MskRecovery *recovery, const MskServe
                                            const GPtrArray *actions);
 
 /** msk_evacuation_find_dead_end: Returns: (transfer full) (nullable) a host that was reported as
- *  failed, and that the scheduler can still choose. An evacuation to it would be lost. */
-char *msk_evacuation_find_dead_end(MskRecovery *recovery);
+ *  failed or is unheard (plan/neighbours.h), and that the scheduler can still choose. An evacuation
+ *  to it would be lost. */
+char *msk_evacuation_find_dead_end(const MskEvacuation *evacuation);
 
 /** msk_loss_text: Returns: (static) the cause, and what Nova leaves to clean up, for operators. */
 const char *msk_loss_text(MskLoss self);

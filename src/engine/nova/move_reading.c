@@ -7,6 +7,7 @@
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
 #include "engine/nova/move_private.h"
+#include "engine/nova/nova_state.h"
 
 /* Nova shows a server at rest on its old host for a moment after it was evacuated. */
 static bool
@@ -89,13 +90,34 @@ begin_again(MskNovaMove *self, const MskOpenVerdict *verdict)
     msk_nova_move_start_clock(self);
 }
 
+/* Returns: the last migration for which the scheduler has had its time. One that an earlier attempt
+ * has left open must be that old by Nova's clock and by ours. */
+static int64_t
+find_last_old_id(const MskNovaMove *self, const GPtrArray *migrations)
+{
+    const MskRecoveryContext *context = self->recovery->context;
+    int64_t now_us =
+        MIN(msk_heartbeats_nova_time(msk_nova_state(context)->heartbeats), g_get_real_time());
+    int64_t id = self->record.last_ended_id;
+
+    for (unsigned i = 0; i < migrations->len && self->facts.phase == MSK_EVACUATION_NOT_REQUESTED;
+         i++) {
+        const MskMigration *one = g_ptr_array_index(migrations, i);
+
+        if (g_strcmp0(one->instance_uuid, self->row->instance_uuid) == 0 &&
+            now_us - one->created_us > context->settings->wait_period_after_evacuation_us / 2) {
+            id = MAX(id, one->id);
+        }
+    }
+    return msk_nova_move_is_slow(self) ? INT64_MAX : id;
+}
+
 /* The open evacuations are judged anew each time, as a target that was off can have booted. */
 static void
 judge_open(MskNovaMove *self, GPtrArray *migrations)
 {
-    g_auto(MskOpenVerdict) verdict =
-        msk_evacuation_judge(self->recovery, migrations, self->row->instance_uuid,
-                             msk_nova_move_is_slow(self) ? INT64_MAX : self->record.last_ended_id);
+    g_auto(MskOpenVerdict) verdict = msk_evacuation_judge(
+        self->recovery, migrations, self->row->instance_uuid, find_last_old_id(self, migrations));
     bool is_new_loss = verdict.newest != NULL && verdict.newest->id > self->lost_id;
 
     g_clear_pointer(&self->history, g_ptr_array_unref);

@@ -9,6 +9,7 @@
 
 #include "engine/nova/lost_evacuation.h"
 #include "engine/nova/move_private.h"
+#include "engine/plan/neighbours.h"
 #include "engine/plan/steering.h"
 
 /* In one move. Each refusal takes Nova a few seconds, and a filter may exclude hundreds of hosts.
@@ -33,9 +34,7 @@ read_hosts(const MskNovaMove *self)
     g_autoptr(GError) error = NULL;
 
     survey->call = msk_recovery_read(recovery);
-    if (MSK_RECOVERY_RETRY(recovery, msk_survey_load_hosts, survey, recovery->context) ==
-            MSK_STORE_DONE &&
-        !msk_survey_read(survey, recovery->context, &error)) {
+    if (msk_load_targets(recovery, survey) && !msk_survey_read(survey, recovery->context, &error)) {
         msk_recovery_failed(recovery, error); /* no host is usable, so the scheduler chooses */
     }
     return survey;

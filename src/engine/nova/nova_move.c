@@ -176,7 +176,7 @@ wait_until_avoided(MskNovaMove *self, const char *host)
     do {
         g_free(dead_end);
         dead_end = msk_nova_move_pause(self, MSK_GATE_POLL_US) == MSK_DONE
-                       ? msk_evacuation_find_dead_end(self->recovery)
+                       ? msk_evacuation_find_dead_end(self->evacuation)
                        : NULL;
     } while (dead_end != NULL);
     self->deadline_us += msk_now_us() - began_us;
@@ -229,7 +229,7 @@ static MskOutcome
 request_evacuation(MskNovaMove *self)
 {
     g_autofree char *dead_end =
-        self->target == NULL ? msk_evacuation_find_dead_end(self->recovery) : NULL;
+        self->target == NULL ? msk_evacuation_find_dead_end(self->evacuation) : NULL;
 
     if (dead_end != NULL) {
         return wait_until_avoided(self, dead_end);

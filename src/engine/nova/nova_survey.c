@@ -63,7 +63,8 @@ read_services(const MskRecoveryContext *context, MskSurvey *survey, GError **err
         host->is_unlisted = false;
         host->is_reachable = service->up;
         host->is_disabled = !service->enabled;
-        host->is_usable = service->up && service->enabled && !host->is_suspected;
+        host->is_usable =
+            service->up && service->enabled && !host->is_suspected && !host->is_unheard;
     }
     return services != NULL;
 }

@@ -138,6 +138,13 @@ msk_plan_needs_steering(const MskCloud *cloud, const GArray *verdicts)
 {
     g_auto(MskRoom) room = {0};
 
+    for (unsigned i = 0; i < cloud->hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(cloud->hosts, i);
+
+        if (host->is_unheard && !host->is_disabled) {
+            return true;
+        }
+    }
     msk_room_init_without_failed(&room, cloud);
     for (unsigned i = 0; i < room.n_slots; i++) {
         if (room.slots[i].host->kept.instance_uuid != NULL) {

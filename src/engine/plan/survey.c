@@ -457,8 +457,8 @@ msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **err
         }
         host->is_usable = host->is_usable && !host->is_draining;
         host->is_in_service = host->is_in_service && !host->is_draining;
-        host->is_usable = host->is_usable && !host->lacks_storage;
-        host->is_reachable = host->is_reachable && !host->lacks_storage;
+        host->is_usable = host->is_usable && !host->lacks_storage && !host->is_unheard;
+        host->is_reachable = host->is_reachable && !host->lacks_storage && !host->is_unheard;
     }
     if (is_read && self->scope >= MSK_SURVEY_FAILED && context->store != NULL) {
         msk_survey_apply_records(self, context->store);

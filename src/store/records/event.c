@@ -251,7 +251,7 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                                NO_TASK, 0},
     [MSK_EVENT_TARGET_FAILED] = {"target_failed",
                                  "Instance '{instance}' waits, because Nova could still send it to "
-                                 "host '{target}', which was reported as failed or has no storage",
+                                 "host '{target}', which may have failed or has no storage",
                                  NO_TASK, 0},
     [MSK_EVENT_TARGET_REFUSED] = {"target_refused",
                                   "Nova has refused host '{target}' for instance '{instance}', so "

@@ -63,6 +63,15 @@ msk_host_record_clear_suspicion(MskHostRecord *self)
 }
 
 bool
+msk_host_is_proven_off(const MskHostRecord *self)
+{
+    const char *kind = self->evidence.proof_kind;
+
+    return (g_strcmp0(kind, "powered_off") == 0 || g_strcmp0(kind, "confirmed") == 0) &&
+           self->evidence.absence != MSK_ABSENCE_NONE && self->power.victim == NULL;
+}
+
+bool
 msk_host_lacks_storage(const MskHostRecord *self)
 {
     return self->storage.lost_at.us != 0;

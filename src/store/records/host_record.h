@@ -179,6 +179,10 @@ bool msk_host_record_has_storage_work(const MskHostRecord *self);
 /** msk_host_record_clear_suspicion: its fence device is no longer suspect. */
 void msk_host_record_clear_suspicion(MskHostRecord *self);
 
+/** msk_host_is_proven_off: whether it has no power, by a proof that does not expire and that
+ *  nothing has cast doubt on. */
+bool msk_host_is_proven_off(const MskHostRecord *self);
+
 bool msk_host_lacks_storage(const MskHostRecord *self);
 
 /** msk_host_is_no_target: whether it cannot reach a storage that other hosts can. */

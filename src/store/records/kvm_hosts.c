@@ -117,6 +117,7 @@ add_record(MskKvmHost *self, const MskHostRecord *record, MskRecordTime now)
     self->is_protected = !self->on_maintenance && host->segment != NULL && host->segment->enabled;
     self->is_off = record->state == MSK_HOST_EVACUATING || record->state == MSK_HOST_DOWN ||
                    msk_host_record_awaits_boot(record);
+    self->has_no_power = msk_host_state_is_failed(record->state) && msk_host_is_proven_off(record);
     self->is_cut_off = record->storage.cut_off != NULL;
     self->blocked_at = record->storage.blocked_at;
     self->is_no_target = msk_host_is_no_target(record);

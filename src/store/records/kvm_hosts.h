@@ -44,6 +44,7 @@ typedef struct {
     bool is_alone;       /* its segment has no other host */
     bool is_suspected;   /* it is missing, and not proved to be off */
     bool is_off;         /* it was proved to be off, and has not returned */
+    bool has_no_power;   /* see msk_host_is_proven_off(); a gate may still hold its recovery */
     bool may_shut_down;  /* it is suspected or on maintenance, and no monitor would announce that */
     bool is_cut_off;     /* that proof is only Ceph's blocklist, so its instances may still run */
     bool is_no_target;   /* see msk_host_is_no_target() */

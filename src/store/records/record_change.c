@@ -182,6 +182,28 @@ follow_return(MskDb *db, const MskHostRecord *before, const MskHostRecord *host,
              msk_claim_end_error(db, host->notification_uuid, error)));
 }
 
+/* Evacuations wait for proof that their silent target is off, and without Nova also for a host to
+ * which an instance may have been migrated. The time tells an attempt that is under way that the
+ * proof has come after its beginning. */
+static bool
+follow_proof(MskDb *db, const MskHostRecord *before, const MskRecordChange *change, GError **error)
+{
+    const MskHostRecord *host = change->host;
+    bool has_new_proof = host->evidence.proof_kind != NULL &&
+                         g_strcmp0(host->evidence.proof_kind, before->evidence.proof_kind) != 0;
+
+    return (!has_new_proof && host->evacuating_at.us == before->evacuating_at.us) ||
+           msk_db_run(db,
+                      "UPDATE masakari_c_host_states SET next_attempt_at = ? WHERE is_watched = 1 "
+                      "AND host_uuid <> ? AND next_attempt_at < ? AND (has_open_moves = 1 OR "
+                      "(state = 'evacuating' AND next_attempt_at > ? AND EXISTS (SELECT 1 FROM "
+                      "masakari_c_placements p WHERE p.host_uuid = "
+                      "masakari_c_host_states.host_uuid)))",
+                      MSK_DB_ARGS(MSK_DB_I(change->now.us), MSK_DB_T(host->host->uuid),
+                                  MSK_DB_I(MSK_NEVER_AGAIN.us), MSK_DB_I(change->now.us)),
+                      NULL, error);
+}
+
 /* A receipt that announces its next attempt gets none once the record has another, or has no work.
  */
 static bool
@@ -381,6 +403,7 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
         (change.work == NULL || msk_store_write_work(db, change.work, change.done_step, error)) &&
         follow_in_placement(db, &change, error) &&
         follow_return(db, around.host_before, ret->host, error) &&
+        follow_proof(db, around.host_before, &change, error) &&
         follow_host_receipt(db, around.host_before, ret->host, error) &&
         follow_instance_receipt(db, around.instance_before, ret->instance, error) &&
         write_events(db, &change, error) &&
