@@ -146,23 +146,15 @@ judge_pause(const MskPause *pause, MskWallTime now, GPtrArray *findings)
     }
 }
 
-/* The engine fences a silent host after a minute of silence, and needs nobody for that. */
-static bool
-is_about_to_be_fenced(const MskHostRecord *record, const MskCheckRun *run)
-{
-    return run->engine != NULL && run->engine->host.fences_silent_hosts &&
-           record->evidence.is_unreported && msk_host_state_is_undecided(record->state) &&
-           msk_age_us(record->evidence.missing_since, run->facts.overview->now) < MSK_NOVA_DOWN_US;
-}
-
 static void
 judge_record(const MskHostRecord *record, const MskCheckRun *run, GPtrArray *findings)
 {
     const MskHost *host = record->host;
     g_auto(MskHostAdvice) advice = msk_host_advise(record, run->facts.overview);
     g_autofree char *remedy = msk_host_advice_remedy(&advice);
+    MskHostWait wait = msk_host_wait(record, run->facts.overview->now);
 
-    if (advice.instances_wait && !is_about_to_be_fenced(record, run)) {
+    if (advice.instances_wait && (wait.needs_operator || !msk_wait_type(wait.kind)->is_routine)) {
         msk_found(findings, MSK_AS(MSK_FOUND_RECOVERY_HELD, .host = host), remedy,
                   "the recovery of host %s is held, and waits for: %s", host->name,
                   advice.waits_for);
@@ -284,7 +276,7 @@ check_suspect_devices(MskCheck *self, const GPtrArray *records)
         if (record->power.victim == NULL) {
             continue;
         }
-        g_autofree char *command = msk_gate_command(msk_gate_find("device"), name);
+        g_autofree char *command = msk_gate_command(MSK_WAIT_DEVICE, name);
         g_autofree char *remedy =
             g_strdup_printf("make sure that the machine of host %s is off, and correct the "
                             "addresses of the fence devices. Only then run: %s",

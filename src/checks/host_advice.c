@@ -3,7 +3,6 @@
 
 #include "base/text.h"
 #include "checks/results.h"
-#include "engine/host/gates.h"
 #include "engine/host/liveness.h"
 
 void
@@ -18,13 +17,6 @@ msk_host_advice_remedy(const MskHostAdvice *self)
 {
     return self->remedy.line != NULL ? g_strdup_printf("%s: %s", self->advice, self->remedy.line)
                                      : g_strdup(self->advice);
-}
-
-bool
-msk_host_had_power(const MskHostRecord *status)
-{
-    return status->power.had_power && !msk_host_is_alive(status) &&
-           status->evidence.proof_kind == NULL;
 }
 
 /* Its device works, so there is no reason to rely on an operator's word. */
@@ -67,15 +59,41 @@ advise_refuted(const MskHostRecord *status)
 }
 
 static MskHostAdvice
+advise_at_gate(const MskHostRecord *status, const MskWaitType *gate)
+{
+    return (MskHostAdvice){g_strdup_printf("gate '%s': %s", gate->name, status->wait_reason),
+                           gate->advice, msk_remedy(gate->remedy, status->host->name), true};
+}
+
+static MskHostAdvice
+advise_ended_attempt(const MskHostRecord *status)
+{
+    /* After a retry or a maintenance, the cause of the last attempt may be gone. */
+    if (!status->wish.is_cancelled && status->attempts.next.us == 0) {
+        return (MskHostAdvice){g_strdup("its next attempt, which is due"), NULL, {0}, true};
+    }
+    return (MskHostAdvice){
+        g_strdup(status->wish.is_cancelled ? "Cancelled with masakari-manage."
+                 : status->failure != NULL ? status->failure
+                                           : "its recovery has failed"),
+        status->wish.is_cancelled
+            ? "Instances that were not on their way stay down until it "
+              "has booted. To have them evacuated instead, run"
+            : "If room is lacking, 'masakari-status incidents' says how to make it. Otherwise "
+              "repair the fault that ended the last attempt. To try again at once, run",
+        msk_remedy(MSK_DO_RETRY, status->host->name), true};
+}
+
+static MskHostAdvice
 advise_failed(const MskHostRecord *status)
 {
-    const MskGate *gate = msk_gate_find(status->waits_for);
+    const MskWaitType *gate = msk_host_gate(status);
     bool has_ended = (!status->attempts.is_claimed || status->wish.is_cancelled) &&
                      status->attempts.n_failed > 0;
 
     if (msk_host_state_is_undecided(status->state) && status->evidence.proof_kind == NULL &&
         !status->wish.is_cancelled && status->wish.fence == MSK_FENCE_BY_RULES &&
-        (status->waits_for == NULL || g_str_equal(status->waits_for, "fencing"))) {
+        (gate == NULL || msk_waits_at(status, MSK_WAIT_PROOF))) {
         if (status->evidence.is_unreported) {
             return msk_host_had_power(status) ? advise_powered(status) : advise_unreported(status);
         }
@@ -85,24 +103,10 @@ advise_failed(const MskHostRecord *status)
     }
     /* A cancelled recovery is not held any more. One that a gate gave up still needs its remedy. */
     if (gate != NULL && (!has_ended || (gate->gives_up && !status->wish.is_cancelled))) {
-        return (MskHostAdvice){g_strdup_printf("gate '%s': %s", gate->name, status->wait_reason),
-                               gate->advice, msk_remedy(gate->remedy, status->host->name), true};
-    }
-    /* After a retry or a maintenance, the cause of the last attempt may be gone. */
-    if (has_ended && !status->wish.is_cancelled && status->attempts.next.us == 0) {
-        return (MskHostAdvice){g_strdup("its next attempt, which is due"), NULL, {0}, true};
+        return advise_at_gate(status, gate);
     }
     if (has_ended) {
-        return (MskHostAdvice){
-            g_strdup(status->wish.is_cancelled ? "Cancelled with masakari-manage."
-                     : status->failure != NULL ? status->failure
-                                               : "its recovery has failed"),
-            status->wish.is_cancelled
-                ? "Instances that were not on their way stay down until it "
-                  "has booted. To have them evacuated instead, run"
-                : "If room is lacking, 'masakari-status incidents' says how to make it. Otherwise "
-                  "repair the fault that ended the last attempt. To try again at once, run",
-            msk_remedy(MSK_DO_RETRY, status->host->name), true};
+        return advise_ended_attempt(status);
     }
     if (status->state == MSK_HOST_FENCING && status->evidence.proof_kind == NULL) {
         return (MskHostAdvice){g_strdup("its fence agents"),

@@ -3,7 +3,7 @@
 
 /* host_advice: what a host that is out of service waits for, and what would help. Pure. */
 
-#include "engine/host/remedy.h"
+#include "engine/host/wait.h"
 #include "engine/plan/planner.h"
 #include "store/records/host_record.h"
 #include "store/records/host_states.h"
@@ -19,10 +19,6 @@ typedef struct {
 MskHostAdvice msk_host_advise(const MskHostRecord *status, const MskHostOverview *overview);
 void msk_host_advice_clear(MskHostAdvice *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHostAdvice, msk_host_advice_clear)
-
-/** msk_host_had_power: whether its fence device has said "on", and nothing has proven it off since.
- */
-bool msk_host_had_power(const MskHostRecord *status);
 
 /** msk_host_advice_remedy: Returns: (transfer full) (nullable) advice and command in one line. */
 char *msk_host_advice_remedy(const MskHostAdvice *self);

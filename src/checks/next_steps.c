@@ -338,6 +338,7 @@ typedef struct {
     const MskStepFacts *facts;
     const MskHostRecord *host;
     const MskHostAdvice *advice;
+    MskHostWait wait;
     GPtrArray *steps;
 } Offer;
 
@@ -382,6 +383,28 @@ offer_start(const Offer *self)
     }
 }
 
+/* The host probably runs, and the engine leaves it alone for now. */
+static void
+offer_for_spared_host(const Offer *self)
+{
+    if (self->wait.kind == MSK_WAIT_ISOLATED) {
+        add_work_by_hand(self->steps, "Repair the management network",
+                         "Check the host's cable, its switch port and the firewall. Its instances "
+                         "need nothing, and the incident ends when the host is heard again.");
+    } else {
+        add_work_by_hand(self->steps, "Watch the host boot",
+                         "If it is back in time, the engine starts its instances there.");
+    }
+    if (self->wait.prevention == MSK_DO_BEGIN_MAINTENANCE) {
+        offer(self, RECOMMENDED, MSK_DO_BEGIN_MAINTENANCE,
+              "If that takes longer, and the host must keep its power.");
+    }
+    offer(self, self->wait.kind == MSK_WAIT_ISOLATED ? RECOMMENDED : ALTERNATIVE, MSK_DO_FENCE,
+          self->wait.kind == MSK_WAIT_ISOLATED
+              ? "Only if its instances do not answer, or cannot wait for the repair."
+              : "If it does not boot.");
+}
+
 /* A device that works gives proof, so the operator's word is the last resort. */
 static void
 offer_proof(const Offer *self)
@@ -401,7 +424,7 @@ offer_proof(const Offer *self)
         add_work_by_hand(self->steps, "Check the host and its network",
                          "Try to reach one of its instances. If it answers, repair the host's "
                          "connection instead of fencing it; nothing is restarted then.");
-        offer(self, g_strcmp0(self->host->waits_for, "gain") == 0 ? ALTERNATIVE : RECOMMENDED,
+        offer(self, msk_waits_at(self->host, MSK_WAIT_GAIN) ? ALTERNATIVE : RECOMMENDED,
               MSK_DO_FENCE, "If its instances do not answer, and you cannot repair that soon.");
     } else if (is_accepted(self->facts, MSK_DO_CONFIRM_OFF)) {
         if (self->advice->instances_wait) {
@@ -423,23 +446,21 @@ offer_proof(const Offer *self)
 static void
 offer_release(const Offer *self)
 {
-    const char *gate = self->host->waits_for;
-
     if (msk_release_ends_suspicion(self->host)) {
         add_work_by_hand(self->steps, "Correct the fence devices",
                          "A device seems to have switched off the wrong host. Make sure that the "
                          "failed host is off, power the other one on, and correct the addresses.");
         offer(self, RECOMMENDED, MSK_DO_RELEASE,
               "Only when the addresses are right, or another healthy host loses its power.");
-    } else if (g_strcmp0(gate, "storm") == 0) {
+    } else if (msk_waits_at(self->host, MSK_WAIT_STORM)) {
         add_work_by_hand(self->steps, "Check the network",
                          "Hosts that are lost together usually share a switch. If it comes back in "
                          "time, so do they, and nothing is restarted.");
-        offer(self, ALTERNATIVE, MSK_DO_PAUSE,
+        offer(self, self->wait.prevention == MSK_DO_PAUSE ? RECOMMENDED : ALTERNATIVE, MSK_DO_PAUSE,
               "If the network is at fault, and its repair takes longer.");
         offer(self, ALTERNATIVE, MSK_DO_RELEASE,
               "Only if you know that the host itself has failed.");
-    } else if (g_strcmp0(gate, "storage") == 0) {
+    } else if (msk_waits_at(self->host, MSK_WAIT_STORAGE)) {
         add_work_by_hand(self->steps, "Repair the storage",
                          "The evacuation then continues by itself.");
         offer(self, ALTERNATIVE, MSK_DO_RELEASE,
@@ -530,7 +551,8 @@ msk_next_steps(const MskStepFacts *facts)
 {
     const MskHostRecord *host = facts->host;
     g_auto(MskHostAdvice) advice = msk_host_advise(host, facts->overview);
-    const Offer self = {facts, host, &advice, msk_next_steps_new()};
+    const Offer self = {facts, host, &advice, msk_host_wait(host, facts->overview->now),
+                        msk_next_steps_new()};
     MskRemedyKind kind = advice.remedy.kind;
 
     if (facts->overview->of_observer) {
@@ -539,6 +561,9 @@ msk_next_steps(const MskStepFacts *facts)
     if (msk_host_record_shown_state(host) == MSK_HOST_IN_SERVICE && msk_host_is_alive(host) &&
         msk_host_lacks_storage(host) && kind != MSK_DO_RETURN) {
         offer_for_lost_storage(&self);
+    } else if (kind == MSK_DO_FENCE && (self.wait.kind == MSK_WAIT_ISOLATED ||
+                                        self.wait.prevention == MSK_DO_BEGIN_MAINTENANCE)) {
+        offer_for_spared_host(&self);
     } else if (kind == MSK_DO_CONFIRM_OFF || kind == MSK_DO_FENCE) {
         offer_proof(&self);
     } else if (kind == MSK_DO_RELEASE) {

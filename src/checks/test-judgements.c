@@ -10,6 +10,7 @@
  */
 
 #include "checks/checks.h"
+#include "engine/host/wait.h"
 #include "fence/fence_survey.h"
 
 #include <string.h>
@@ -74,9 +75,8 @@ static const Case cases[] = {
     {"no-monitor-and-unverified-devices", 3, "*/instance none; */host none; * device unverified",
      "no_monitors!crash_unseen"},
     {"held", 3, "h1 held", "host_down@h1 recovery_held@h1!held"},
-    {"about-to-be-fenced", 3, "h1 held=59; site fences-silent", "host_down@h1"},
-    {"not-fenced-in-time", 3, "h1 held=60; site fences-silent",
-     "host_down@h1 recovery_held@h1!held"},
+    {"about-to-be-fenced", 3, "h1 due=119", "host_down@h1"},
+    {"not-fenced-in-time", 3, "h1 due=120", "host_down@h1 recovery_held@h1!held"},
     {"new-host", 3, "h3 new; site notified",
      "host_not_fenceable@h3!no_fencing host_unwatched@h3!failure_unseen "
      "monitor_missing@h3!crash_unseen"},
@@ -438,7 +438,7 @@ change_host(World *self, unsigned index, const char *word, int n)
 
     if (IS("maintenance") || IS("failed")) {
         add_record(self, host, IS("maintenance"), n);
-    } else if (IS("held")) {
+    } else if (IS("held") || IS("due")) {
         add_record(self, host, false, n);
         MskHostRecord *record = g_hash_table_lookup(facts->troubled, host->uuid);
 
@@ -446,6 +446,9 @@ change_host(World *self, unsigned index, const char *word, int n)
         record->evidence.absence = MSK_ABSENCE_SILENT;
         record->evidence.is_unreported = true;
         record->evidence.missing_since = AGO(n);
+        record->power.unanswered_since = IS("held") ? AGO(n) : (MskRecordTime){0};
+        msk_host_set_wait(record, MSK_WAIT_PROOF, "it is silent",
+                          (MskWallTime){IS("due") ? NOW : 0});
     } else if (IS("nova-down")) {
         ((MskComputeService *) facts->services->pdata[index])->up = false;
     } else if (IS("reports")) {

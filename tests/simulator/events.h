@@ -36,6 +36,7 @@ typedef struct {
     bool storm_needs_release;
     bool needs_host_return; /* auto_return is off */
     bool has_call_faults;
+    bool has_default_storm_window;
     bool checks_start_order;
     bool has_clock_skew;
     bool has_clock_steps;
@@ -114,6 +115,12 @@ void give_all_hosts_devices(SimHost *host);
 void shift_devices(SimHost *host);
 
 void switch_restarts(SimHost *host);
+void add_ceph(SimHost *host);
+void cable_is_pulled(SimHost *host);
+void cords_are_pulled(SimHost *host);
+void corosync_restarts(SimHost *host);
+void rack_is_cut_off(SimHost *host);
+void ceph_fails(SimHost *host);
 
 /* ---- events_instances.c ---------------------------------------------------------------------- */
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What could make the engine cause an outage: switches that restart, and shifted fence devices. */
+/* What could make the engine cause an outage: faults of networks, and shifted fence devices. */
 #include "events.h"
+#include "simulated_ceph.h"
 #include "simulated_check_ins.h"
 #include "simulated_cluster.h"
 #include "simulated_libvirt.h"
@@ -56,5 +57,114 @@ switch_restarts(SimHost *host)
     for (unsigned i = 0; i < n_ports_down; i++) {
         sim_start_fault(take_port_down,
                         &cloud.hosts[((unsigned) (host - cloud.hosts) + i) % cloud.n_hosts]);
+    }
+}
+
+/* ---- what only a second witness tells apart ---------------------------------------------- */
+
+void
+add_ceph(G_GNUC_UNUSED SimHost *host)
+{
+    ceph.has_heartbeats = sim_has_runs();
+    ceph.has_blocklist = sim_has_runs() && chance(0.6);
+    if (ceph.has_blocklist) {
+        sim_set(SIM_ACCEPT_BLOCKLIST);
+    }
+}
+
+static bool
+is_healthy(const SimHost *host)
+{
+    return sim_has_runs() && !host->off && !host->monitor_dead && host->fence == SIM_FENCE_WORKS &&
+           sim_cluster_has(host);
+}
+
+/* Its guests go on, with their storage. */
+static void
+cut_off_for(SimHost *host, int64_t duration_us, bool with_bmc)
+{
+    unsigned n_deaths = host->n_deaths;
+
+    host->fence = with_bmc ? SIM_FENCE_CUT_OFF : host->fence;
+    sim_isolate(host, true);
+    sim_cluster_leave(host, SECOND + seconds(10));
+    for (int64_t until_us = sim_now_us() + duration_us;
+         sim_now_us() < until_us && host->n_deaths == n_deaths;) {
+        sim_sleep(SECOND);
+    }
+    if (with_bmc) {
+        host->fence = SIM_FENCE_WORKS;
+        sim_sleep(seconds(20)); /* the host's services take longer to reconnect */
+    }
+    sim_isolate(host, false);
+    if (!host->off) {
+        sim_libvirt_restart(host);
+        sim_cluster_join(host);
+    }
+}
+
+void
+cable_is_pulled(SimHost *host)
+{
+    if (is_healthy(host)) {
+        cut_off_for(host, seconds(600), false);
+    }
+}
+
+static void
+cut_off_with_bmc(SimHost *host)
+{
+    cut_off_for(host, 360 * SECOND, true);
+}
+
+/* Its switch also carries the BMCs, and is back only after storm_window. */
+void
+rack_is_cut_off(SimHost *host)
+{
+    SimHost *neighbour = &cloud.hosts[((unsigned) (host - cloud.hosts) + 1) % cloud.n_hosts];
+
+    if (is_healthy(host) && is_healthy(neighbour)) {
+        sim_start_fault(cut_off_with_bmc, neighbour);
+        cut_off_with_bmc(host);
+    }
+}
+
+void
+cords_are_pulled(SimHost *host)
+{
+    if (!is_healthy(host)) {
+        return;
+    }
+    host->fence = SIM_FENCE_CUT_OFF;
+    sim_keep_off(host, true);
+    sim_power_off(host);
+    sim_sleep(seconds(600));
+    host->fence = SIM_FENCE_WORKS;
+    sim_keep_off(host, false);
+}
+
+void
+corosync_restarts(SimHost *host)
+{
+    if (!is_healthy(host) || site.has_no_cluster || !cloud.has_corosync) {
+        return;
+    }
+    sim_log("Corosync stops on %s", host->name);
+    host->has_only_left_corosync = true;
+    sim_cluster_leave(host, 0);
+    sim_speak_up(host);
+    sim_sleep(SECOND + seconds(chance(0.5) ? 3 : 200));
+    sim_cluster_join(host);
+    host->has_only_left_corosync = false;
+}
+
+void
+ceph_fails(G_GNUC_UNUSED SimHost *host)
+{
+    if (ceph.state == SIM_CEPH_WORKS) {
+        sim_ceph_set_state((SimCephState) g_rand_int_range(dice, 1, SIM_CEPH_HAS_NONSENSE + 1));
+        sim_log("Ceph is in state %d", (int) ceph.state);
+        sim_sleep(seconds(200));
+        sim_ceph_set_state(SIM_CEPH_WORKS);
     }
 }

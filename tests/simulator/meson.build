@@ -7,12 +7,12 @@ wrapped = []
 foreach name : ['g_get_real_time', 'g_get_monotonic_time', 'g_uuid_string_random', 'msk_store_look',
     'msk_store_read', 'msk_store_write', 'msk_store_write_lazily', 'msk_store_claim_finish',
     'msk_store_write_event', 'msk_child_process_run', 'msk_fence_agent_run', 'g_str_hash',
-    'g_cond_signal', 'g_cond_broadcast']
+    'g_cond_signal', 'g_cond_broadcast', 'msk_storage_heartbeats_read']
   wrapped += '-Wl,--wrap=' + name
 endforeach
 simulation = static_library('simulation', 'exemptions.c', 'facts.c', 'grades.c', 'properties.c', 'query_cache.c', 'simulated_cloud.c',
   'simulated_check_ins.c', 'simulated_database.c', 'simulated_libvirt.c', 'simulated_monitor.c', 'simulated_operator.c',
-  'properties_order.c',
+  'properties_order.c', 'properties_waits.c', 'simulated_ceph.c',
   'simulated_programs.c', 'simulated_spool.c', 'simulated_storage.c', 'simulated_task.c', 'simulation.c',
   '../../src/monitor/instance/event_filter.c', '../../src/monitor/instance/instance_life.c',
   '../../src/monitor/instance/run_list.c',
@@ -51,7 +51,10 @@ test('libvirt-histories', histories, args: ['--libvirt', '--histories=80'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
 site_kinds = 'check-ins,fence-silent-hosts,no-cluster,duplicate-reports,slight-clock-skew,call-faults,'
 foreach name, kinds : {'switch': 'all-devices,unconfirmed-reports,switch-restarts,crash',
-                       'shifted-devices': 'shifted-devices,host-dies'}
+                       'shifted-devices': 'shifted-devices,host-dies',
+                       'isolation': 'all-devices,corosync,ceph,default-storm-window,cable-pulled,' +
+                                    'cords-pulled,corosync-restarts,rack-cut-off,ceph-fails,' +
+                                    'host-freezes,call-fails'}
   foreach prefix, backend : {'': [], 'libvirt-': ['--libvirt']}
     test(prefix + name + '-histories', histories,
       args: backend + ['--histories=15', '--grade=3', '--kinds=' + site_kinds + kinds],

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "properties.h"
+#include "simulated_ceph.h"
 
 #include <string.h>
 
@@ -34,7 +35,8 @@ void
 check_request(SimServer *server, const char *what)
 {
     bool is_healthy = server->wish == SIM_WISH_ON && sim_runs_where_shown(server) &&
-                      !server->hangs && server->life != server->impaired_life;
+                      !server->hangs && !server->host->is_blocked &&
+                      server->life != server->impaired_life;
     bool is_restart = strcmp(what, "stop") == 0 || strcmp(what, "start") == 0;
     /* A stop of such a server only takes Nova's record out of error, and a start fails below. */
     bool is_off_as_wanted = server->wish == SIM_WISH_OFF && server->copies == 0;
@@ -80,7 +82,12 @@ sim_runs_once_more(const SimServer *server)
 static bool
 runs_twice(const SimServer *server)
 {
-    return (server->copies & (server->copies - 1)) != 0;
+    unsigned writers = server->copies;
+
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        writers &= cloud.hosts[i].is_blocked ? ~(1u << i) : ~0u;
+    }
+    return (writers & (writers - 1)) != 0;
 }
 
 static bool
@@ -100,7 +107,8 @@ check_copies(const SimServer *server)
 static bool
 is_fenced_for_silence(const SimHost *host)
 {
-    return sim_is_set(SIM_FENCE_SILENT_HOSTS) && sim_looks_frozen(host);
+    return (sim_is_set(SIM_FENCE_SILENT_HOSTS) || sim_is_set(SIM_ACCEPT_BLOCKLIST)) &&
+           sim_looks_frozen(host);
 }
 
 /*
@@ -118,6 +126,13 @@ find_sign_of_life(const SimHost *host)
     }
     if (sim_probe_justifies_fencing(host)) {
         return NULL;
+    }
+    if (sim_is_seen_working(host) && !sim_is_fenced_on_request(host) &&
+        !sim_has_option("host_failure.isolation_timeout")) {
+        return "its storage heartbeat advances";
+    }
+    if (host->has_only_left_corosync) {
+        return "it has only left its cluster, and its monitor has said so";
     }
     /* No monitor may have seen it freeze since. */
     if (has_lasted(host->reported_back_us, NOTICE_US) && !is_fenced_for_silence(host)) {
@@ -248,6 +263,7 @@ check_power_off(const SimHost *machine)
     static unsigned n_healthy;
     unsigned n_lost = 0;
 
+    check_operator_was_called(machine);
     if (machine->is_behind_switch) {
         sim_fail_in(SIM_GRADE_FIRST, "%s is powered off while its switch restarts", machine->name);
     }

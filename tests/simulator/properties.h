@@ -80,3 +80,12 @@ void check_views_agree(void);
 /** sim_count_shown_down: @ret_is_shown: (out) for each server, whether an incident has it as down,
  *  unreachable or undecided. Returns: "instances_down" of the views. */
 unsigned sim_count_shown_down(bool *ret_is_shown);
+
+/* ---- properties_waits.c ---------------------------------------------------------------------- */
+
+/** sim_watch_waits: a task. A wait that is shown with the time of its end has ended by then. */
+void sim_watch_waits(void *data);
+
+/** check_operator_was_called: before a power-off. With the default storm_window, hosts that were
+ *  lost together have needed an operator for two minutes by then. */
+void check_operator_was_called(const SimHost *host);

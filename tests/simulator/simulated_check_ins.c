@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "simulated_ceph.h"
 #include "simulated_check_ins.h"
 
 #include "simulated_monitor.h"
@@ -10,6 +11,8 @@
 #define CHANGE_US (3 * SECOND / 10) /* the monitor collects its changes for so long */
 /* The last check-in can be 15 s older than the silence. */
 #define FROZEN_US (45 * SECOND)
+/* Half a minute is enough if its storage heartbeat has stopped too. */
+#define FROZEN_WITH_HEARTBEAT_US (15 * SECOND)
 /* Two heartbeats show that a host lives. */
 #define THAWED_US (30 * SECOND)
 
@@ -49,6 +52,7 @@ check_in(const SimHost *host)
     self->clock.wall_us = sim_host_time_us(host, sim_now_us());
     self->storage = sim_storage_report(host);
     sim_monitor_describe(host, self);
+    sim_ceph_describe(host, self);
     g_assert_cmpint(msk_store_check_in(sim_store(), self, NULL, &answer, NULL), ==, MSK_STORE_DONE);
     if (answer.host_name != NULL) {
         sim_note_storage_report(host);
@@ -102,6 +106,7 @@ sim_check_in_cluster(bool (*is_member)(const SimHost *host))
 
     self->counter = ++counter;
     self->has_cluster = self->is_quorate = is_member != NULL;
+    self->corosync = cloud.has_corosync ? MSK_COROSYNC_INSIDE : MSK_COROSYNC_UNUSED;
     if (is_member == NULL) {
         msk_check_in_add_problem(self, MSK_PROBLEM_BLIND, "crm_mon fails", "start Pacemaker");
     }
@@ -113,6 +118,21 @@ sim_check_in_cluster(bool (*is_member)(const SimHost *host))
     }
     g_assert(is_api_away() ||
              msk_store_check_in(sim_store(), self, NULL, NULL, NULL) == MSK_STORE_DONE);
+}
+
+static void
+speak_up(void *host)
+{
+    for (unsigned i = 0; i <= 10; i++) {
+        (void) check_in(host); /* or one of the next does */
+        sim_sleep(SECOND);
+    }
+}
+
+void
+sim_speak_up(SimHost *host)
+{
+    sim_start_on_site(speak_up, host);
 }
 
 void
@@ -128,6 +148,7 @@ sim_freeze(SimHost *host, bool is_frozen)
     sim_log("%s %s", host->name, is_frozen ? "freezes" : "is no longer frozen");
     host->compute_dead = host->libvirtd_down = host->monitor_dead = is_frozen;
     host->answers_since_us = 0;
+    host->has_only_left_corosync = false;
     host->restarted_us = is_frozen ? host->restarted_us : sim_now_us();
 }
 
@@ -149,7 +170,8 @@ sim_note_silence(void)
         if (!is_silent || hosts[i].silent_since_us == 0) {
             hosts[i].silent_since_us = is_silent ? MAX(sim_now_us(), 1) : 0;
         }
-        if (is_silent && sim_now_us() - hosts[i].silent_since_us >= FROZEN_US) {
+        if (is_silent && sim_now_us() - hosts[i].silent_since_us >=
+                             (ceph.has_heartbeats ? FROZEN_WITH_HEARTBEAT_US : FROZEN_US)) {
             hosts[i].frozen_until_us = sim_now_us() + THAWED_US;
         }
     }

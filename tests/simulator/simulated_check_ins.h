@@ -15,6 +15,9 @@ void sim_check_in_soon(const SimHost *host);
  *  @is_member: (nullable) NULL if it cannot see its cluster. */
 void sim_check_in_cluster(bool (*is_member)(const SimHost *host));
 
+/** sim_speak_up: the host has lost its cluster, so it checks in each second for a while. */
+void sim_speak_up(SimHost *host);
+
 /** sim_announce_shutdown: the last check-in of a host that shuts down in good order. */
 void sim_announce_shutdown(const SimHost *host);
 

@@ -32,7 +32,13 @@ typedef enum {
     SIM_N_HOLDS,
 } SimHold;
 
-typedef enum { SIM_FENCE_NONE, SIM_FENCE_WORKS, SIM_FENCE_FAILS, SIM_FENCE_HANGS } SimFence;
+typedef enum {
+    SIM_FENCE_NONE,
+    SIM_FENCE_WORKS,
+    SIM_FENCE_FAILS,
+    SIM_FENCE_HANGS,
+    SIM_FENCE_CUT_OFF, /* it is unreachable, until its network or its power is back */
+} SimFence;
 
 typedef struct SimHost {
     char *name;
@@ -67,6 +73,9 @@ typedef struct SimHost {
     bool is_behind_switch; /* that restarts, and is back within storm_window */
     bool has_wrong_device; /* another host has it too, or it is another machine's */
     bool has_slow_fence;
+    bool has_only_left_corosync;
+    bool is_blocked;           /* by Ceph, so its guests write nothing */
+    bool has_no_uplink;        /* its guests serve nobody */
     unsigned n_fence_failures; /* so many runs of its agent fail first */
 
     /* For the properties: since when something is so, on sim_now_us(); 0: it is not. */
@@ -237,6 +246,7 @@ typedef struct {
     bool is_history;  /* monitors and operators behave like real ones, and not as a scenario says */
     bool is_scripted; /* its requests come from no engine, so no property applies to them */
     bool has_python_api;
+    bool has_corosync;     /* its host monitors say so; otherwise the reports may be anybody's */
     unsigned device_shift; /* each host has the fence device of the one so many places further */
     int64_t shutdown_us;   /* from the stop of a host's servers until it is off */
     /** on_power: (nullable) the host is about to lose its power, or has got it back. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "fence/blocklist.h"
 #include "simulated_programs.h"
 
 #include <errno.h>
@@ -7,6 +8,7 @@
 
 #include "fence/fence_agent.h"
 #include "properties.h"
+#include "simulated_ceph.h"
 #include "simulated_libvirt.h"
 #include "system/child_process.h"
 
@@ -126,12 +128,19 @@ sim_mix_up_device(SimHost *host, SimHost *other)
     }
 }
 
-static void
-hang(const MskFenceAgentRun *run)
+static bool
+is_cancelled(const MskFenceAgentRun *run)
 {
-    struct pollfd cancel = {.fd = run->cancel_fd, .events = POLLIN};
+    return poll(&(struct pollfd){.fd = run->cancel_fd, .events = POLLIN}, 1, 0) != 0;
+}
 
-    for (unsigned s = 0; s < run->device->timeout_s && poll(&cancel, 1, 0) == 0; s++) {
+/* @cut_off: (nullable) it ends when the device of this host is reached again. */
+static void
+hang(const MskFenceAgentRun *run, const SimHost *cut_off)
+{
+    for (unsigned s = 0; s < run->device->timeout_s && !is_cancelled(run) &&
+                         (cut_off == NULL || cut_off->fence == SIM_FENCE_CUT_OFF);
+         s++) {
         sim_sleep(SECOND);
     }
 }
@@ -156,11 +165,24 @@ switch_power(const MskFenceAgentRun *run, SimHost *host)
 {
     unsigned takes_s = host->has_slow_fence ? SLOW_BMC_S : 1;
 
-    if (host->fence == SIM_FENCE_HANGS || takes_s > run->device->timeout_s) {
-        hang(run);
+    /* An agent sends its packets again and again, and gets through as soon as the switch is back.
+     */
+    if (host->fence == SIM_FENCE_CUT_OFF) {
+        hang(run, host);
+    }
+    if (host->fence == SIM_FENCE_CUT_OFF) {
         return MSK_FENCE_TIMEOUT;
     }
-    sim_sleep(takes_s * SECOND);
+    if (host->fence == SIM_FENCE_HANGS || takes_s > run->device->timeout_s) {
+        hang(run, NULL);
+        return MSK_FENCE_TIMEOUT;
+    }
+    for (unsigned s = 0; s < takes_s; s++) {
+        if (s > 0 && is_cancelled(run)) {
+            return MSK_FENCE_TIMEOUT;
+        }
+        sim_sleep(SECOND);
+    }
     if (host->n_fence_failures > 0 || host->fence == SIM_FENCE_FAILS) {
         host->n_fence_failures -= host->n_fence_failures > 0 ? 1 : 0;
         return MSK_FENCE_ERROR;
@@ -185,6 +207,9 @@ MskFenceResult __wrap_msk_fence_agent_run(const MskFenceAgentRun *run, char **re
 MskFenceResult
 __wrap_msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_said)
 {
+    if (g_str_equal(run->device->agent, MSK_BLOCKLIST_AGENT)) {
+        return sim_run_blocklist_agent(run, ret_said);
+    }
     int index = g_ascii_digit_value(strrchr(run->device->input, '.')[1]);
 
     if (index == SPARE) {

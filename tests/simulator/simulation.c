@@ -13,6 +13,7 @@
 #include "engine/settings/engine_settings.h"
 #include "facts.h"
 #include "properties.h"
+#include "simulated_ceph.h"
 #include "simulated_check_ins.h"
 #include "simulated_database.h"
 #include "simulated_libvirt.h"
@@ -429,6 +430,7 @@ void
 sim_begin(const char *method)
 {
     recovery_method = method;
+    sim_ceph_begin();
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         g_assert_true(sim_add_host_row(&cloud.hosts[i]));
     }
@@ -438,6 +440,7 @@ sim_begin(const char *method)
     sim_monitor_begin();
     sim_storage_begin();
     sim_check_ins_begin();
+    sim_start_on_site(sim_watch_waits, NULL);
 }
 
 MskNotification *
@@ -524,6 +527,19 @@ sim_set(const char *option)
         options = g_ptr_array_new();
     }
     g_ptr_array_add(options, g_strdup(option));
+}
+
+bool
+sim_has_option(const char *name)
+{
+    g_autofree char *prefix = g_strconcat(name, "=", NULL);
+
+    for (unsigned i = 0; options != NULL && i < options->len; i++) {
+        if (g_str_has_prefix(g_ptr_array_index(options, i), prefix)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool

@@ -86,12 +86,15 @@ bool sim_is_late(SimFault fault);
 /* ---- engines and monitors -------------------------------------------------------------------- */
 
 #define SIM_CHECK_DEVICES      "fencing.check_interval=3600" /* without it no device is verified */
+#define SIM_ACCEPT_BLOCKLIST   "fencing.accept_blocklist=true"
 #define SIM_FENCE_SILENT_HOSTS "host_failure.fence_silent_hosts=true"
 
 /** sim_set: an option of all engines, as "group.name=value". */
 void sim_set(const char *option);
 /** sim_is_set: whether sim_set() was called with exactly this text. */
 bool sim_is_set(const char *option);
+/** sim_has_option: whether it was called for the option @name, with any value. */
+bool sim_has_option(const char *name);
 /** sim_add_to_list: @value: (nullable) is added to the list that is the option @name. */
 void sim_add_to_list(const char *name, const char *value);
 /** sim_add_executable: an empty file where the engines look for their hooks. */

@@ -56,7 +56,9 @@ set_options(void)
     sim_set("host_failure.auto_return_after=30");
     sim_set("host_failure.auto_return_max_failures=99");
     sim_set("planned_work.migration_timeout=200");
-    sim_set("host_failure.storm_window=90");
+    if (!site.has_default_storm_window) {
+        sim_set("host_failure.storm_window=90");
+    }
     sim_set(chance(0.5) ? "host_failure.hold_timeout=60" : "host_failure.hold_timeout=600");
     sim_set(site.storm_needs_release ? "host_failure.storm_needs_release=true"
                                      : "host_failure.storm_needs_release=false");

@@ -12,8 +12,10 @@
 #include <string.h>
 
 #include "engine/core/down_count.h"
+#include "engine/host/wait.h"
 #include "facts.h"
 #include "properties.h"
+#include "simulated_ceph.h"
 #include "simulated_check_ins.h"
 #include "simulated_database.h"
 #include "simulated_libvirt.h"
@@ -56,6 +58,7 @@ static struct {
     bool fragile;
     bool has_engine_on_host;
     bool has_segment_per_cell;
+    unsigned outside; /* of Corosync: a bit for each host */
 } plan;
 
 static unsigned n_faults = 1;
@@ -259,6 +262,74 @@ report_with(SimHost *host, const char *names)
     (void) sim_post_host(host, SIM_HOST_STOPPED, payload, sim_now_us(), NULL);
 }
 
+static bool
+is_member(const SimHost *host)
+{
+    return (plan.outside & 1u << (host - cloud.hosts)) == 0;
+}
+
+static void
+run_host_monitor(G_GNUC_UNUSED void *data)
+{
+    for (;; sim_sleep(MSK_CHECK_IN_OFTEN_S * SECOND)) {
+        sim_check_in_cluster(is_member);
+    }
+}
+
+static void
+set_member(const SimHost *host, bool is_inside)
+{
+    unsigned bit = 1u << (host - cloud.hosts);
+
+    plan.outside = is_inside ? plan.outside & ~bit : plan.outside | bit;
+    if (cloud.has_corosync) {
+        sim_check_in_cluster(is_member);
+    }
+}
+
+static bool
+happen_to_network(SimHost *host, const char *what)
+{
+    if (strcmp(what, "isolated") == 0 || strcmp(what, "reconnected") == 0) {
+        sim_isolate(host, strcmp(what, "isolated") == 0);
+    } else if (strcmp(what, "announces-shutdown") == 0) {
+        sim_announce_shutdown(host);
+    } else if (strcmp(what, "uplink-dies") == 0) {
+        host->has_no_uplink = true;
+    } else if (strcmp(what, "fence-cut-off") == 0) {
+        host->fence = SIM_FENCE_CUT_OFF;
+    } else if (strcmp(what, "leaves") == 0) { /* its Corosync stops, and nothing else */
+        set_member(host, false);
+        host->has_only_left_corosync = true;
+        sim_speak_up(host);
+        g_free(sim_report_host(host, false, sim_now_us()));
+    } else if (strcmp(what, "lost") == 0) { /* by its cluster, which reports that */
+        set_member(host, false);
+        g_free(sim_report_host(host, false, sim_now_us()));
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static void
+happen_to_ceph(char **words)
+{
+    static const char *const states[] = {[SIM_CEPH_WORKS] = "works",
+                                         [SIM_CEPH_STALLS] = "stalls",
+                                         [SIM_CEPH_REFUSES_WRITES] = "refuses-writes",
+                                         [SIM_CEPH_REFUSES_READER] = "refuses-reader",
+                                         [SIM_CEPH_HAS_NONSENSE] = "has-nonsense"};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(states); i++) {
+        if (strcmp(words[3], states[i]) == 0) {
+            sim_ceph_set_state((SimCephState) i);
+            return;
+        }
+    }
+    misunderstand(words);
+}
+
 /* What is done through the API. */
 static bool
 happen_to_row(SimHost *host, const char *what)
@@ -266,6 +337,7 @@ happen_to_row(SimHost *host, const char *what)
     g_autoptr(MskHost) row = sim_host_row(host->name);
 
     if (strcmp(what, "joins") == 0) {
+        set_member(host, true);
         (void) sim_post_host(host, SIM_HOST_STARTED,
                              "{\"event\": \"STARTED\", \"host_status\": \"NORMAL\", "
                              "\"cluster_status\": \"ONLINE\"}",
@@ -364,7 +436,7 @@ happen_to_host(SimHost *host, const char *what)
     } else if (strcmp(what, "cleared") == 0 || strcmp(what, "maintenance") == 0) {
         sim_set_maintenance(host->name, strcmp(what, "maintenance") == 0);
     } else {
-        return happen_to_row(host, what);
+        return happen_to_network(host, what) || happen_to_row(host, what);
     }
     return true;
 }
@@ -814,6 +886,26 @@ check_wait(char **words)
     }
 }
 
+/* @words: <until> <host> operator|nobody <words that the outlook of its wait has>... */
+static void
+keep_checking_outlook(char **words)
+{
+    g_autofree char *wanted = g_strjoinv(" ", words + 3);
+
+    do {
+        g_autoptr(MskHostRecord) record = sim_host_status(words[1]);
+        MskHostWait wait =
+            msk_host_wait(record, (MskRecordTime){g_get_real_time() + record->ahead_us});
+
+        if (wait.needs_operator != g_str_equal(words[2], "operator") ||
+            strstr(wait.outlook != NULL ? wait.outlook : "", wanted) == NULL) {
+            sim_fail("%s needs %s: %s", words[1], wait.needs_operator ? "an operator" : "nobody",
+                     wait.outlook != NULL ? wait.outlook : "it waits for nothing");
+        }
+        sim_sleep(SECOND / 2);
+    } while (sim_now_us() <= duration(words[0]));
+}
+
 static void
 happen(void *data)
 {
@@ -875,6 +967,14 @@ happen(void *data)
         check_gap(words + 3);
     } else if (strcmp(words[2], "expect-wait") == 0) {
         check_wait(words + 3);
+    } else if (strcmp(words[2], "expect-outlook") == 0) {
+        keep_checking_outlook(words + 3);
+    } else if (strcmp(words[2], "expect-power") == 0) {
+        if (sim_find_host(words[3])->off != g_str_equal(words[4], "off")) {
+            sim_fail("the power of %s is not %s", words[3], words[4]);
+        }
+    } else if (strcmp(words[2], "ceph") == 0) {
+        happen_to_ceph(words);
     } else if (strcmp(words[2], "engines") == 0) {
         sim_restart_engines();
     } else if (strcmp(words[2], "storage") == 0) {
@@ -1129,6 +1229,13 @@ read_line(char **words)
         cloud.hosts[0].clock_us = duration(words[1]);
     } else if (strcmp(word, "devices") == 0) {
         sim_set(SIM_CHECK_DEVICES);
+    } else if (strcmp(word, "corosync") == 0) {
+        cloud.has_corosync = true;
+    } else if (strcmp(word, "heartbeats") == 0) {
+        ceph.has_heartbeats = true;
+    } else if (strcmp(word, "blocklist") == 0) {
+        ceph.has_blocklist = true;
+        sim_set(SIM_ACCEPT_BLOCKLIST);
     } else if (strcmp(word, "devices-shifted") == 0) {
         cloud.device_shift = 1;
     } else if (strcmp(word, "device-of") == 0) {
@@ -1428,6 +1535,9 @@ simulate(void *data)
     cloud.on_power = follow_power;
     sim_begin(plan.method);
     sim_start_on_site(observe, NULL);
+    if (cloud.has_corosync) {
+        sim_start_on_site(run_host_monitor, NULL);
+    }
     for (unsigned i = plan.n_failures; i > 0; i--) {
         sim_add_past_failure(&cloud.hosts[0], INT64_C(400) * SECOND * i);
     }

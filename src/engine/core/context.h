@@ -19,6 +19,7 @@ typedef struct {
     MskOutageLog *outages;
     struct MskHostTable *hosts;
     struct MskPlanCache *plans;
+    struct MskBeatTable *beats;   /* (nullable) NULL for an operator's command */
     struct MskAnswerLog *answers; /* (nullable) NULL for an operator's command */
     /* Makes the engine look at the notifications and the records now. NULL for an operator's
      * command. */

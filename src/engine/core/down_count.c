@@ -2,6 +2,7 @@
 #include "engine/core/down_count.h"
 
 #include "engine/host/liveness.h"
+#include "engine/host/wait.h"
 #include "store/records/event_rows.h"
 #include "store/records/storage_reports.h"
 #include "store/records/stored_forecast.h"
@@ -101,7 +102,8 @@ condition_on(const MskHostRecord *host)
                    msk_is_later(host->evidence.off_at, host->evidence.missing_since) ||
                    has_evacuation_begun(host);
 
-    return !msk_host_is_alive(host) && host->power.had_power && !was_off && !host->storage.is_cause
+    return !msk_host_is_alive(host) && (host->power.had_power || msk_host_is_isolated(host)) &&
+                   !was_off && !host->storage.is_cause
                ? MSK_IS_UNREACHABLE
                : MSK_IS_DOWN;
 }

@@ -489,7 +489,7 @@ add_conditions(GArray *rows, const MskHostRecord *host)
     bool is_unrecovered = msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN;
     bool is_wanted = !host->wish.is_cancelled && !host->wish.maintenance;
 
-    if (is_wanted && msk_gate_find(host->waits_for) != NULL) {
+    if (is_wanted && msk_host_gate(host) != NULL) {
         add_condition(rows, host->host, "held", host->waits_for);
     }
     if (storage_fault_of(host) != NULL) {

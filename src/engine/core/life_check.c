@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/core/life_check.h"
 
+#include "engine/core/beat_table.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/records.h"
 #include "engine/host/next_step.h"
+#include "engine/host/silence.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/storage_reports.h"
 
@@ -38,7 +40,9 @@ add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
          !msk_life_check_has_sign(self->check))) {
         return joins_storm;
     }
-    return msk_liveness_add_check(record, self->check) || joins_storm;
+    bool has_changed = msk_liveness_add_check(record, self->check);
+
+    return msk_note_silent_wait(record, self->check) || has_changed || joins_storm;
 }
 
 void
@@ -146,6 +150,24 @@ msk_read_monitor_signs(MskStore *store, const MskHostRecord *record, MskLifeChec
     return true;
 }
 
+void
+msk_read_beat(const MskRecoveryContext *context, const MskHostRecord *record, MskLifeCheck *check)
+{
+    bool is_new = false;
+
+    if (context->beats == NULL || !check->contact.heartbeat.is_enabled) {
+        return;
+    }
+    if (!msk_liveness_heeds_beat(record)) {
+        msk_beat_table_forget(context->beats, record->host->uuid);
+        return;
+    }
+    check->beat = msk_beat_table_ask(context->beats, record->host, &check->contact, &is_new);
+    if (is_new) {
+        context->wake(context->wake_data);
+    }
+}
+
 MskStoreResult
 msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref, const MskHost *host,
                const MskHostSettings *settings, int64_t max_age_us, MskHostView *view,
@@ -182,6 +204,9 @@ msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref, const 
     }
     if (!msk_read_monitor_signs(context->store, view->status, check, error)) {
         return MSK_STORE_FAILED;
+    }
+    if (!msk_host_is_alive(view->status)) {
+        msk_read_beat(context, view->status, check);
     }
     Finding finding = {check, msk_liveness_loss(view->status), context, view->is_in_storm};
 

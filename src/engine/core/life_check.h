@@ -26,6 +26,11 @@ MskStoreResult msk_check_life(const MskRecoveryContext *context, const MskClaimR
 bool msk_read_monitor_signs(MskStore *store, const MskHostRecord *record, MskLifeCheck *check,
                             GError **error);
 
+/** msk_read_beat: adds what the storage heartbeat of a host that is missing, or about to be, has
+ *  shown so far, and has it read further. @check: with its contact. Does not block. */
+void msk_read_beat(const MskRecoveryContext *context, const MskHostRecord *record,
+                   MskLifeCheck *check);
+
 /** msk_note_last_heard: the host has gone missing by its silence in @change, whose events get the
  *  time of its last sign of life as "heard_us". Only reports read that; no decision does. */
 void msk_note_last_heard(MskRecordChange *change, const MskLifeCheck *check);

@@ -53,7 +53,7 @@ rule(MskPurpose purpose, unsigned flags)
                                                   .is_own_host = flags & OWN_HOST});
 
     g_assert_cmpint(ruling.reason != NULL, ==, ruling.kind != MSK_ALLOWED);
-    g_assert_cmpint(ruling.gate != NULL, ==, ruling.kind == MSK_DEFERRED);
+    g_assert_cmpint(ruling.gate != MSK_WAIT_NONE, ==, ruling.kind == MSK_DEFERRED);
     return ".DFR"[ruling.kind];
 }
 

@@ -82,20 +82,20 @@ msk_rule(const MskRulingFacts *facts)
     }
     holds &= stopped_by[purpose];
     if (holds & MSK_HOLD_PAUSED) {
-        return (MskRuling){MSK_DEFERRED, "the recovery of its host is paused", "paused"};
+        return (MskRuling){MSK_DEFERRED, "the recovery of its host is paused", MSK_WAIT_PAUSED};
     }
     if (holds & MSK_HOLD_DISARMED) {
         return (MskRuling){MSK_DEFERRED,
                            "the recovery of hosts is turned off by [host_failure] armed, "
                            "disarmed_until or disarmed_segments",
-                           "armed"};
+                           MSK_WAIT_ARMED};
     }
     /* An observer gives an instance its turn after a boot, to find out whether it would start it.
      */
     bool is_observed = purpose == MSK_FOR_BOOT && facts->settings->observes;
 
     if ((holds & MSK_HOLD_DRY_RUN) && !is_observed) {
-        return (MskRuling){MSK_DEFERRED, "[host_failure] dry_run is set", "armed"};
+        return (MskRuling){MSK_DEFERRED, "[host_failure] dry_run is set", MSK_WAIT_ARMED};
     }
     return ruling;
 }

@@ -7,6 +7,7 @@
  * docs/reference/engine.md has the table.
  */
 
+#include "engine/host/wait.h"
 #include "engine/settings/engine_settings.h"
 #include "store/records/host_record.h"
 #include "store/records/instance_record.h"
@@ -33,7 +34,7 @@ typedef enum {
 typedef struct {
     MskRulingKind kind;
     const char *reason; /* (static) (nullable) for operators */
-    const char *gate;   /* (static) of DEFERRED */
+    MskWaitKind gate;   /* of DEFERRED */
 } MskRuling;
 
 typedef struct {

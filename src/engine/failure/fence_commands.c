@@ -145,6 +145,16 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
 {
     bool checks_in = false;
 
+    if (msk_host_is_isolated(status) && !self->is_forced) {
+        g_autofree char *name = msk_quoted(status->host->name);
+
+        return msk_refuse(
+            status, error,
+            "is isolated, so its instances are probably running; nothing was changed. "
+            "To power it off, run: masakari-manage host fence %s. If you have seen "
+            "that it is off, add --force",
+            name);
+    }
     if (!msk_check_confirmable(status, error) || !check_no_engine(self, status, error) ||
         !check_no_check_in(self, status, &checks_in, error)) {
         return false;
@@ -197,8 +207,9 @@ query_witness(const MskOperator *self, const MskHostRecord *status, const MskFen
             "has power according to %s, so its instances may be running; nothing was "
             "changed. If you have seen that the host is off and the device is wrong, add "
             "--force. Otherwise power it off yourself%s%s",
-            name, msk_waits_at(status, "device") ? "" : ", or run: masakari-manage host fence ",
-            msk_waits_at(status, "device") ? "" : host);
+            name,
+            msk_waits_at(status, MSK_WAIT_DEVICE) ? "" : ", or run: masakari-manage host fence ",
+            msk_waits_at(status, MSK_WAIT_DEVICE) ? "" : host);
     }
     if (result == MSK_FENCE_ERROR && !g_file_test(path, G_FILE_TEST_IS_EXECUTABLE)) {
         *ret_obstacle = g_steal_pointer(&said);
@@ -302,8 +313,8 @@ msk_confirm_off(const MskOperator *self, const MskHost *host, GError **error)
 static bool
 is_power_off_held(const MskHostRecord *status)
 {
-    return msk_waits_at(status, "device") || msk_waits_at(status, "storm") ||
-           msk_waits_at(status, "gain");
+    return msk_waits_at(status, MSK_WAIT_DEVICE) || msk_waits_at(status, MSK_WAIT_NETWORK) ||
+           msk_waits_at(status, MSK_WAIT_GAIN);
 }
 
 bool
@@ -343,7 +354,7 @@ can_fence_missing(const MskOperator *who, const MskHostRecord *status, GError **
             "was confirmed off, so the engine does not use its fence devices; nothing "
             "was changed. If it has power, switch it off yourself now");
     }
-    if (msk_waits_at(status, "device") && !who->is_forced) {
+    if (msk_waits_at(status, MSK_WAIT_DEVICE) && !who->is_forced) {
         return msk_refuse(
             status, error,
             "is not fenced, as its device may switch another host: %s. Check to which "
@@ -365,6 +376,14 @@ has_usable_device(const MskOperator *self, const MskHostRecord *status, GError *
     g_autofree char *name = msk_quoted(status->host->name);
     const char *reason = "the engine has no device that powers it off";
 
+    g_autoptr(MskFenceDevice) blocklist =
+        self->context->settings->accepts_blocklist && !status->storage.is_cause
+            ? msk_host_blocklist(self->context, status->host, NULL) /* cause has that error */
+            : NULL;
+
+    if (blocklist != NULL) {
+        return true;
+    }
     /* This user or this machine lacks the devices, but the engines have them. */
     if (plan == NULL && (cause != NULL || self->context->settings->fence_file == NULL) &&
         has_checked_devices(self, status->host)) {

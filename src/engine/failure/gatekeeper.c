@@ -7,12 +7,17 @@
 #include "engine/core/records.h"
 #include "engine/failure/host_fencing.h"
 #include "engine/failure/power_facts.h"
+#include "engine/failure/power_query.h"
 #include "engine/host/gates.h"
 #include "engine/host/next_step.h"
 #include "engine/host/silence.h"
 #include "engine/settings/time_limits.h"
 #include "fence/blocklist.h"
+#include "fence/fence_agent.h"
 #include "fence/fence_survey.h"
+
+/* A wait of seconds is checked this often, as the recovery of a frozen host waits for its end. */
+#define ROUTINE_POLL_US INT64_C(200000)
 
 typedef struct {
     MskEvacuation *evacuation;
@@ -20,8 +25,8 @@ typedef struct {
     MskHostView view;
     MskLifeCheck check;
 
-    const MskGate *holder; /* (nullable) the gate that is closed */
-    MskMonoTime noted_at;  /* when its reason was last stored */
+    MskWaitKind holder;   /* the gate that is closed */
+    MskMonoTime noted_at; /* when its reason was last stored */
     MskMonoTime patient_since;
 
     MskDevices devices;
@@ -30,13 +35,16 @@ typedef struct {
     MskMonoTime fencing_ended_at;
     int64_t fencing_pause_us; /* after that failure */
     unsigned devices_hash;    /* of their options */
+    bool has_tried_blocklist;
     MskRecordTime compared_proof_at;
 
     /* For the questions before a power-off. */
     MskFencePlan *plan;        /* (nullable) as of devices_read_at */
     GPtrArray *others;         /* (nullable) NULL unless they were asked in this turn */
+    MskPowerQuery *query;      /* (nullable) that is running */
     MskMonoTime power_read_at; /* 0: it has to be read */
     bool has_power;
+    char *power_said; /* (nullable) by the devices, when it was read */
     MskGain gain;
     MskMonoTime gain_read_at;
     bool would_be_fenced;
@@ -79,12 +87,14 @@ facts_of(const Keeper *self)
         .may_be_dumping = msk_host_proof(record).kind == MSK_PROOF_CRASH_DUMP,
         .heartbeat_us = context->host_backend->heartbeat_us,
         .life = self->check.life,
+        .beat = self->check.beat,
         .is_report_fresh = msk_is_later(record->evidence.fresh_until, self->view.now),
         .devices = elapsed_us(self->devices_read_at) > MSK_DEVICES_AGE_US ? MSK_DEVICES_UNREAD
                                                                           : self->devices,
         .fencing_failure = self->fencing_failure,
         .is_fencing_due =
-            elapsed_us(self->fencing_ended_at) >= MAX(self->fencing_pause_us, MSK_FENCE_AGAIN_US),
+            elapsed_us(self->fencing_ended_at) >= MAX(self->fencing_pause_us, MSK_FENCE_AGAIN_US) ||
+            (msk_beat_allows_blocklist(self->check.beat) && !self->has_tried_blocklist),
         .falls_back = context->settings->fence_fallback,
         .would_be_fenced = self->would_be_fenced,
     };
@@ -99,6 +109,8 @@ power_off_facts_of(const Keeper *self)
         .now = self->view.now,
         .others = self->others,
         .devices = self->plan,
+        .contact = &self->check.contact,
+        .known_since = msk_life_check_known_since(&self->check),
         .were_all_silent =
             self->view.status->evidence.is_unreported && msk_were_all_silent(&self->check),
         .is_power_read = self->power_read_at.mono_us != 0,
@@ -122,16 +134,40 @@ forget_old_facts(Keeper *self)
     }
 }
 
-/* Returns: (static) (nullable) why the silence of an unreported host does not justify its fencing,
- * or no longer does. */
-static const char *
-object_to_fencing(const Keeper *self)
+/* The silence of an unreported host may not justify its fencing, or no longer. */
+static MskSilence
+judge_silence(const Keeper *self)
 {
     const MskHostRecord *record = self->view.status;
 
     return record->evidence.is_unreported && record->wish.fence == MSK_FENCE_BY_RULES
-               ? msk_judge_silence(record, &self->check).reason
-               : NULL;
+               ? msk_judge_silence(record, &self->check)
+               : (MskSilence){.grade = MSK_SILENCE_FENCEABLE};
+}
+
+/* The next sign of life would void that proof, and Ceph refuses the old guests for good. Without a
+ * report, only the storage heartbeat shows that they have stopped working anyway. */
+static bool
+may_use_blocklist(const Keeper *self)
+{
+    const MskHostRecord *record = self->view.status;
+    MskGateFacts facts = facts_of(self);
+
+    if (!self->recovery->context->settings->accepts_blocklist || !msk_has_stayed_silent(&facts)) {
+        return false;
+    }
+    if (record->wish.fence != MSK_FENCE_BY_RULES || record->storage.cut_off != NULL) {
+        return true;
+    }
+    return record->evidence.is_unreported ? judge_silence(self).grade >= MSK_SILENCE_BLOCKABLE &&
+                                                msk_beat_allows_blocklist(facts.beat)
+                                          : !msk_beat_awaits_blocklist(facts.beat);
+}
+
+static bool
+is_only_queried(const Keeper *self)
+{
+    return judge_silence(self).grade != MSK_SILENCE_FENCEABLE && !may_use_blocklist(self);
 }
 
 /* A host that comes with fresh proof is evacuated without another question. One that is held gets a
@@ -147,40 +183,26 @@ read_facts(Keeper *self)
     }
     MskProof proof = msk_host_proof(self->view.status);
 
-    if (self->holder == NULL) {
+    if (self->holder == MSK_WAIT_NONE) {
         return (proof.kind != MSK_PROOF_NONE && msk_proof_is_fresh(&proof, self->view.now.us)) ||
                check_life(self, MSK_GATE_POLL_US);
     }
     bool is_new_loss = self->view.watched_since.mono_us != self->check.watched_since.mono_us;
 
     return check_life(self, is_new_loss ? elapsed_us(self->view.watched_since)
-                                        : self->holder->life_poll_us);
+                                        : msk_wait_type(self->holder)->life_poll_us);
 }
 
-/* Returns: (nullable) the first gate that is not open. */
-static const MskGate *
-ask_table(const Keeper *self, MskGateAnswer *ret)
-{
-    MskGateFacts facts = facts_of(self);
-
-    for (size_t i = 0; i < msk_n_gates; i++) {
-        *ret = msk_gates[i].check(&facts);
-        if (ret->position != MSK_GATE_OPEN) {
-            return &msk_gates[i];
-        }
-        msk_gate_answer_clear(ret);
-    }
-    return NULL;
-}
-
-/* @ret_gate: (out) (nullable) as above. Returns: false when the recovery was stopped. */
+/* Returns: false when the recovery was stopped. */
 static bool
-ask_gates(Keeper *self, const MskGate **ret_gate, MskGateAnswer *ret)
+ask_gates(Keeper *self, MskGateAnswer *ret)
 {
-    *ret_gate = ask_table(self, ret);
+    MskGateFacts gate_facts = facts_of(self);
+
+    *ret = msk_ask_gates(&gate_facts, NULL);
     /* A host that is only to be queried needs no questions, unless its own device is suspect. */
     if (ret->position != MSK_GATE_NEEDS_FENCING ||
-        (object_to_fencing(self) != NULL && self->view.status->power.victim == NULL)) {
+        (is_only_queried(self) && self->view.status->power.victim == NULL)) {
         g_clear_pointer(&self->others, g_ptr_array_unref);
         return true;
     }
@@ -190,73 +212,143 @@ ask_gates(Keeper *self, const MskGate **ret_gate, MskGateAnswer *ret)
     }
     const MskPowerOffFacts facts = power_off_facts_of(self);
 
-    *ret_gate = msk_judge_power_off(&facts, ret);
+    *ret = msk_judge_power_off(&facts);
     return true;
+}
+
+/* ---- the query of its devices ------------------------------------------------------------ */
+
+static void
+start_query(Keeper *self)
+{
+    if (self->query == NULL) {
+        self->query = msk_power_query_start(self->recovery, self->view.status,
+                                            self->others != NULL || is_only_queried(self));
+    }
+}
+
+/* Waits for @duration_us, or until a query has ended. Returns: as msk_recovery_pause() */
+static bool
+pause_for(Keeper *self, int64_t duration_us)
+{
+    MskFencePower power = MSK_FENCE_POWER_UNKNOWN;
+
+    if (self->query == NULL) {
+        return msk_recovery_pause(self->recovery, duration_us);
+    }
+    if (!msk_recovery_pause(self->recovery, 0) || !msk_power_query_wait(self->query, duration_us)) {
+        return !msk_recovery_is_stopped(self->recovery);
+    }
+    g_clear_pointer(&self->power_said, g_free);
+    bool is_stored = msk_power_query_answer(self->query, &power, &self->power_said);
+
+    g_clear_pointer(&self->query, msk_power_query_free);
+    self->power_read_at = is_stored && power != MSK_FENCE_POWER_OFF ? now() : (MskMonoTime){0};
+    self->has_power = power == MSK_FENCE_POWER_ON;
+    if (is_stored && power == MSK_FENCE_POWER_OFF) {
+        g_clear_pointer(&self->fencing_failure, g_free);
+    }
+    return msk_recovery_pause(self->recovery, is_stored ? 0 : MSK_GATE_POLL_US);
+}
+
+/* A host that is off needs no wait, and one that has power is not shown as down. At the gates that
+ * give up, the fencing itself asks the devices. */
+static bool
+is_query_due(const Keeper *self, MskWaitKind gate)
+{
+    const MskHostRecord *record = self->view.status;
+    MskProof proof = msk_host_proof(record);
+
+    return self->power_read_at.mono_us == 0 && !msk_wait_type(gate)->gives_up &&
+           !record->storage.is_cause &&
+           (proof.kind == MSK_PROOF_NONE ||
+            (proof.kind == MSK_PROOF_POWERED_OFF &&
+             msk_age_us(record->evidence.proof_at, self->view.now) >= MSK_LONGEST_POWER_POLL_US));
 }
 
 /* ---- a closed gate ----------------------------------------------------------------------- */
 
 static void
-set_holder(Keeper *self, const MskGate *gate)
+set_holder(Keeper *self, MskWaitKind gate)
 {
-    msk_engine_count_gate(self->holder != NULL ? self->holder->name : NULL,
-                          gate != NULL ? gate->name : NULL);
+    msk_engine_count_gate(msk_wait_type(self->holder)->name, msk_wait_type(gate)->name);
     self->holder = gate;
 }
 
 typedef struct {
-    const MskGate *gate;
+    const Keeper *keeper;
     const MskGateAnswer *answer;
-    bool is_observed;        /* the host stays suspect */
-    const GPtrArray *others; /* (nullable) set if only its power-off is held */
 } Hold;
 
 static bool
 store_hold(MskRecordChange *change, void *data)
 {
-    const Hold *hold = data;
+    const Keeper *keeper = ((const Hold *) data)->keeper;
+    const MskGateAnswer *answer = ((const Hold *) data)->answer;
+    const MskHostSettings *settings = &keeper->evacuation->settings;
     MskHostRecord *record = change->host;
 
     if (!msk_host_state_is_failed(record->state) || record->wish.maintenance) {
         return false;
     }
-    if (hold->gate == msk_gate_find("fencing") && !hold->is_observed) {
+    if (answer->gate == MSK_WAIT_PROOF && !settings->observes) { /* else it stays suspect */
         (void) msk_host_apply(change, MSK_INPUT_NEEDS_PROOF, "nothing proves yet that it is off");
     }
-    if (hold->others != NULL) {
+    if (answer->gate == MSK_WAIT_PROOF && keeper->devices_read_at.mono_us != 0 &&
+        keeper->plan == NULL && record->power.unanswered_since.us == 0) {
+        record->power.unanswered_since = change->now; /* it has no device that could answer */
+    }
+    if (keeper->others != NULL) {
         (void) msk_host_apply(change, MSK_INPUT_REPORTED, "its power-off has to wait");
-        /* The others can return and be lost again, and their records then have the later time. */
-        if (hold->gate == msk_gate_find("storm") && record->power.lost_with == NULL) {
-            record->power.lost_with = msk_list_lost_with(record, hold->others);
-        }
-    } else if (hold->gate == msk_gate_find("storm")) {
+    }
+    /* The others can return and be lost again, and their records then have the later time. */
+    if (answer->gate == MSK_WAIT_NETWORK && record->power.lost_with == NULL) {
+        record->power.lost_with = msk_list_lost_with(record, keeper->others, settings);
+    } else if (answer->gate == MSK_WAIT_STORM) {
         (void) msk_host_apply(change, MSK_INPUT_REPORTED,
                               "it has failed together with many others");
         record->evidence.is_in_storm = true;
     }
-    msk_host_record_wait(record, hold->gate->name, hold->answer->reason, hold->answer->until);
+    msk_host_set_wait(record, answer->gate, answer->reason, answer->until);
     return true;
 }
 
 /* A hold is recorded as an event once. The reason in the host's record is updated at a limited
  * rate, because in a storm every further failure changes the reason of all held hosts. */
 static bool
-note_hold(Keeper *self, const MskGate *gate, const MskGateAnswer *answer)
+note_hold(Keeper *self, const MskGateAnswer *answer)
 {
     const MskHostRecord *record = self->view.status;
+    const char *name = msk_wait_type(answer->gate)->name;
+    bool is_same_gate = g_strcmp0(name, msk_wait_type(self->holder)->name) == 0;
 
-    if (gate != self->holder) {
-        set_holder(self, gate);
+    set_holder(self, answer->gate);
+    if (!is_same_gate) {
         msk_recovery_event(self->recovery, MSK_EVENT_GATE_HELD,
-                           MSK_DETAILS("gate", gate->name, "reason", answer->reason));
-    } else if (record->waits_for != NULL && (g_strcmp0(record->wait_reason, answer->reason) == 0 ||
-                                             elapsed_us(self->noted_at) < MSK_HOLD_NOTE_US)) {
+                           MSK_DETAILS("gate", name, "reason", answer->reason));
+    } else if (msk_waits_at(record, answer->gate) &&
+               ((g_strcmp0(record->wait_reason, answer->reason) == 0 &&
+                 (record->wait_until.wall_us == 0) == (answer->until.wall_us == 0)) ||
+                elapsed_us(self->noted_at) < MSK_HOLD_NOTE_US)) {
         return true;
     }
     self->noted_at = now();
-    return msk_recovery_change(
-        self->recovery, store_hold,
-        &(Hold){gate, answer, self->evacuation->settings.observes, self->others}, NULL);
+    return msk_recovery_change(self->recovery, store_hold, &(Hold){self, answer}, NULL);
+}
+
+static bool
+wait_at(Keeper *self, MskWaitKind gate)
+{
+    const MskWaitType *type = msk_wait_type(gate);
+
+    if (is_query_due(self, gate)) {
+        start_query(self);
+    }
+    bool goes_on = pause_for(self, type->is_routine ? ROUTINE_POLL_US : MSK_GATE_POLL_US);
+
+    forget_old_facts(self);
+    self->patient_since = type->gives_up ? self->patient_since : now();
+    return goes_on;
 }
 
 static bool
@@ -279,10 +371,11 @@ end_freshness(MskRecordChange *change, G_GNUC_UNUSED void *data)
 }
 
 static MskOutcome
-give_up(Keeper *self, const MskGate *gate, const MskGateAnswer *answer)
+give_up(Keeper *self, const MskGateAnswer *answer)
 {
-    g_autofree char *reason = g_strdup_printf("gate '%s': %s", gate->name, answer->reason);
-    g_autofree char *remedy = msk_gate_remedy(gate, self->evacuation->host);
+    g_autofree char *reason =
+        g_strdup_printf("gate '%s': %s", msk_wait_type(answer->gate)->name, answer->reason);
+    g_autofree char *remedy = msk_gate_remedy(answer->gate, self->evacuation->host);
 
     return msk_evacuation_fail(self->evacuation, MSK_RETRY_LATER, MSK_EVENT_NOT_RECOVERED, reason,
                                remedy);
@@ -297,8 +390,7 @@ read_devices(Keeper *self)
     const MskRecoveryContext *context = self->recovery->context;
     const MskHostRecord *record = self->view.status;
     /* The signs of life of a host that has only lost its storage would void that proof at once. */
-    bool with_blocklist = context->settings->accepts_blocklist && !record->storage.is_cause &&
-                          !record->evidence.is_unreported;
+    bool with_blocklist = context->settings->accepts_blocklist && !record->storage.is_cause;
     MskFencePlan *plan = msk_host_fence_plan(context, self->recovery->host, with_blocklist, &error);
     unsigned hash = 0;
 
@@ -407,7 +499,7 @@ accept_proof(Keeper *self, MskFenced *fenced)
 {
     MskRecovery *recovery = self->recovery;
 
-    set_holder(self, NULL);
+    set_holder(self, MSK_WAIT_NONE);
     g_clear_pointer(&self->fencing_failure, g_free);
     if (MSK_RECOVERY_RETRY(recovery, store_fresh_proof, recovery, fenced) == MSK_STORE_DONE) {
         return true;
@@ -437,28 +529,40 @@ note_power(Keeper *self)
                               self->view.status) == MSK_STORE_DONE;
 }
 
-/* @objection: (nullable) to the fencing, in place of which the devices are queried. */
+/* Nothing can be switched, so the last query of the devices is the result of this try.
+ * @objection: (nullable) to the fencing. */
 static bool
-query_power(Keeper *self, const char *objection)
+fail_by_query(Keeper *self, const char *objection)
 {
-    g_auto(MskFenced) found = msk_host_ask_power(self->evacuation, self->view.status);
+    if (self->power_read_at.mono_us == 0) {
+        start_query(self);
+        return pause_for(self, MSK_GATE_POLL_US);
+    }
+    note_failure(
+        self,
+        g_strdup_printf("Host '%s' is not known to be off: %s%s%s", self->evacuation->host,
+                        self->power_said != NULL ? self->power_said : "no fence device answers",
+                        objection != NULL ? ". It is not fenced now: " : "",
+                        objection != NULL ? objection : ""),
+        now());
+    self->power_read_at = (MskMonoTime){0};
+    return true;
+}
 
-    self->power_read_at = found.failure != NULL ? found.ended_at : (MskMonoTime){0};
-    self->has_power = found.has_power;
-    if (found.proof.kind != MSK_PROOF_NONE) {
-        return accept_proof(self, &found);
+/* Returns: false when the recovery was stopped. */
+static bool
+note_failed_fencing(Keeper *self, const MskFenced *fenced, MskMonoTime began)
+{
+    MskRecovery *recovery = self->recovery;
+
+    note_failure(self, g_strdup(fenced->failure), fenced->ended_at);
+    if (self->view.status->storage.is_cause) {
+        return true; /* it is heard */
     }
-    if (found.failure != NULL && objection != NULL) {
-        note_failure(
-            self,
-            g_strdup_printf("Host '%s' is not known to be off: %s. It is not fenced now: %s",
-                            self->evacuation->host, found.failure, objection),
-            found.ended_at);
-    }
-    if (found.has_power) {
-        return note_power(self);
-    }
-    return msk_recovery_pause(self->recovery, found.failure == NULL ? MSK_HOST_TABLE_AGE_US : 0);
+    return fenced->has_power
+               ? note_power(self)
+               : MSK_RECOVERY_RETRY(recovery, msk_note_no_answer, recovery->context, &recovery->ref,
+                                    self->view.status, began) == MSK_STORE_DONE;
 }
 
 static bool
@@ -470,15 +574,25 @@ power_off(Keeper *self)
     if (suspect != NULL && facts.host->wish.fence != MSK_FENCE_FORCED) {
         msk_distrust_unidentified(self->plan, suspect);
     }
+    if (self->fencing_failure == NULL && self->check.beat.verdict == MSK_BEAT_STOPPED) {
+        g_autofree char *reason = g_strdup_printf(
+            "the storage heartbeat of host '%s' has stopped for %d s", self->evacuation->host,
+            (int) (self->check.beat.stopped_us / G_USEC_PER_SEC));
+
+        msk_recovery_event(
+            self->recovery, MSK_EVENT_GATE_OPEN,
+            MSK_DETAILS("gate", msk_wait_type(MSK_WAIT_ISOLATION_CHECK)->name, "reason", reason));
+    }
     if (self->fencing_failure == NULL) {
         msk_recovery_event(self->recovery, MSK_EVENT_FENCING, NULL);
-        set_holder(self, NULL); /* so that a failure is told */
+        set_holder(self, MSK_WAIT_NONE); /* so that a failure is told */
     }
     g_clear_pointer(&self->fencing_failure, g_free);
     self->power_read_at = (MskMonoTime){0};
     if (!msk_note_switching(self->recovery)) {
         return false;
     }
+    MskMonoTime began = now();
     g_auto(MskFenced) fenced = msk_host_fence(self->evacuation, &facts);
 
     if (!msk_note_switched(self->recovery, facts.host, fenced.switched)) {
@@ -487,10 +601,30 @@ power_off(Keeper *self)
     if (fenced.proof.kind != MSK_PROOF_NONE) {
         return accept_proof(self, &fenced);
     }
-    if (fenced.failure != NULL) {
-        note_failure(self, g_strdup(fenced.failure), fenced.ended_at);
+    return fenced.failure != NULL ? note_failed_fencing(self, &fenced, began)
+                                  : pause_for(self, MSK_HOST_TABLE_AGE_US);
+}
+
+/* Leaves out the levels that switch power, or with @is_all every level. */
+static void
+drop_levels(MskFencePlan *plan, bool is_all)
+{
+    g_autoptr(GHashTable) levels = g_hash_table_new(NULL, NULL);
+
+    for (unsigned i = 0; i < plan->devices->len; i++) {
+        const MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
+
+        if (is_all || msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF) {
+            (void) g_hash_table_add(levels, GUINT_TO_POINTER(device->level)); /* a set */
+        }
     }
-    return msk_recovery_pause(self->recovery, fenced.failure == NULL ? MSK_HOST_TABLE_AGE_US : 0);
+    for (unsigned i = plan->devices->len; i > 0; i--) {
+        const MskFenceDevice *device = g_ptr_array_index(plan->devices, i - 1);
+
+        if (g_hash_table_contains(levels, GUINT_TO_POINTER(device->level))) {
+            (void) g_ptr_array_remove_index(plan->devices, i - 1); /* the array frees it */
+        }
+    }
 }
 
 static bool
@@ -507,19 +641,28 @@ fence(Keeper *self)
     if (self->plan == NULL) {
         return true;
     }
-    MskGateFacts facts = facts_of(self);
+    MskSilence silence = judge_silence(self);
+    bool may_block = may_use_blocklist(self);
+    g_autoptr(MskFenceDevice) blocklist = msk_fence_plan_take_blocklist(self->plan);
 
-    /* The next sign of life would void that proof, and Ceph refuses the old guests for good. */
-    if (!msk_has_stayed_silent(&facts)) {
-        g_autoptr(MskFenceDevice) later = msk_fence_plan_take_blocklist(self->plan);
-
-        if (later != NULL && self->plan->devices->len == 0) {
-            return msk_recovery_pause(self->recovery, MSK_GATE_POLL_US);
-        }
+    if (blocklist != NULL && self->plan->devices->len == 0 && !may_block &&
+        !self->view.status->evidence.is_unreported) {
+        return pause_for(self, MSK_GATE_POLL_US); /* until it has stayed silent */
     }
-    const char *objection = object_to_fencing(self);
+    if (silence.grade != MSK_SILENCE_FENCEABLE ||
+        msk_spares_unreachable_devices(self->view.status)) {
+        drop_levels(self->plan, silence.grade != MSK_SILENCE_FENCEABLE);
+    }
+    self->has_tried_blocklist =
+        self->has_tried_blocklist || msk_beat_allows_blocklist(self->check.beat);
+    if (blocklist != NULL && may_block) {
+        g_ptr_array_add(self->plan->devices, g_steal_pointer(&blocklist));
+    }
+    bool goes_on =
+        self->plan->devices->len > 0 ? power_off(self) : fail_by_query(self, silence.reason);
 
-    return objection != NULL ? query_power(self, objection) : power_off(self);
+    self->devices_read_at = (MskMonoTime){0}; /* the questions need the whole plan */
+    return goes_on;
 }
 
 static bool
@@ -530,7 +673,11 @@ supply(Keeper *self, MskGatePosition need)
         self->gain_read_at = now();
         return true;
     }
-    return need == MSK_GATE_NEEDS_POWER ? query_power(self, NULL) : fence(self);
+    if (need == MSK_GATE_NEEDS_POWER) {
+        start_query(self);
+        return pause_for(self, MSK_GATE_POLL_US);
+    }
+    return fence(self);
 }
 
 /* ---- all gates are open ------------------------------------------------------------------ */
@@ -555,7 +702,7 @@ store_opening(MskRecordChange *change, void *data)
                          !msk_is_later(opening->seen->evidence.proof_at, record->evidence.proof_at);
     if (opening->is_stored) {
         (void) msk_host_apply(change, MSK_INPUT_OFF, opening->cause); /* a later attempt is there */
-        msk_host_record_wait(record, NULL, NULL, (MskWallTime){0});
+        msk_host_set_wait(record, MSK_WAIT_NONE, NULL, (MskWallTime){0});
         record->evidence.off_at = change->now;
         record->wish.fence = MSK_FENCE_BY_RULES;
     }
@@ -631,15 +778,17 @@ pass(Keeper *self)
     if (contradiction != NULL) {
         return reject_proof(self, contradiction);
     }
-    for (size_t i = 0; i < msk_n_gates; i++) {
-        g_auto(MskGateAnswer) answer = msk_gates[i].check(&facts);
+    g_autoptr(GArray) opened = g_array_new(FALSE, FALSE, sizeof(MskGateAnswer));
 
-        if (answer.reason != NULL) {
-            msk_recovery_event(self->recovery, MSK_EVENT_GATE_OPEN,
-                               MSK_DETAILS("gate", msk_gates[i].name, "reason", answer.reason));
-            g_free(cause);
-            cause = g_steal_pointer(&answer.reason);
-        }
+    (void) msk_ask_gates(&facts, opened); /* these facts have opened all of them */
+    for (unsigned i = 0; i < opened->len; i++) {
+        MskGateAnswer *answer = &g_array_index(opened, MskGateAnswer, i);
+
+        msk_recovery_event(
+            self->recovery, MSK_EVENT_GATE_OPEN,
+            MSK_DETAILS("gate", msk_wait_type(answer->gate)->name, "reason", answer->reason));
+        g_free(cause);
+        cause = answer->reason;
     }
     Opening opening = {self->view.status, cause, facts.settings->dry_run};
 
@@ -674,21 +823,21 @@ wait_at_gates(Keeper *self)
             break;
         }
         g_auto(MskGateAnswer) answer = {0};
-        const MskGate *gate = NULL;
 
-        if (!ask_gates(self, &gate, &answer)) {
+        if (!ask_gates(self, &answer)) {
             break;
         }
-        bool is_dangerous = gate == NULL || answer.position == MSK_GATE_NEEDS_FENCING;
+        bool is_dangerous =
+            answer.position == MSK_GATE_OPEN || answer.position == MSK_GATE_NEEDS_FENCING;
 
         /* While it was held, its signs of life were read only now and then. A slow list that has
          * just come is as new as the next one would be. */
-        if (is_dangerous && self->holder != NULL && !is_rechecked) {
+        if (is_dangerous && self->holder != MSK_WAIT_NONE && !is_rechecked) {
             goes_on = check_life(self, MSK_SHORTEST_POLL_US);
             is_rechecked = true;
             continue;
         }
-        if (gate == NULL) {
+        if (answer.position == MSK_GATE_OPEN) {
             MskOutcome outcome = pass(self);
 
             if (outcome != MSK_RETRY_LATER) {
@@ -701,16 +850,14 @@ wait_at_gates(Keeper *self)
             continue;
         } else if (answer.position != MSK_GATE_CLOSED) {
             goes_on = supply(self, answer.position);
-        } else if (!note_hold(self, gate, &answer)) {
+        } else if (!note_hold(self, &answer)) {
             break;
-        } else if (!gate->gives_up || !is_out_of_patience(self)) {
-            goes_on = msk_recovery_pause(self->recovery, MSK_GATE_POLL_US);
-            forget_old_facts(self);
-            self->patient_since = gate->gives_up ? self->patient_since : now();
+        } else if (!msk_wait_type(answer.gate)->gives_up || !is_out_of_patience(self)) {
+            goes_on = wait_at(self, answer.gate);
         } else if (msk_life_check_has_sign(&self->check) && record->evidence.fresh_until.us != 0) {
             goes_on = msk_recovery_change(self->recovery, end_freshness, NULL, NULL);
         } else {
-            return give_up(self, gate, &answer);
+            return give_up(self, &answer);
         }
         is_rechecked = false;
     }
@@ -729,7 +876,9 @@ msk_wait_at_gates(MskEvacuation *evacuation)
         (self.view.status == NULL || msk_close_interrupted_switch(self.recovery, self.view.status));
     MskOutcome outcome = goes_on ? wait_at_gates(&self) : MSK_STOPPED;
 
-    set_holder(&self, NULL);
+    g_clear_pointer(&self.query, msk_power_query_free);
+    g_free(self.power_said);
+    set_holder(&self, MSK_WAIT_NONE);
     msk_host_view_clear(&self.view);
     g_free(self.fencing_failure);
     msk_fence_plan_free(self.plan);

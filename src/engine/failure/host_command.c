@@ -125,12 +125,6 @@ msk_is_same_failure(const MskHostRecord *status, MskHostCommand *command)
     return failure_id == NULL || msk_check_failure(status, failure_id, &command->refusal);
 }
 
-bool
-msk_waits_at(const MskHostRecord *status, const char *gate)
-{
-    return g_strcmp0(status->waits_for, gate) == 0;
-}
-
 void
 msk_command_sleep(int64_t duration_us)
 {

@@ -5,6 +5,7 @@
 
 #include "engine/failure/operator_commands.h"
 #include "engine/host/life.h"
+#include "engine/host/wait.h"
 
 typedef struct {
     const MskOperator *who;
@@ -32,8 +33,6 @@ bool msk_note_command(MskRecordChange *change, void *data);
 
 /** msk_is_same_failure: The host can come back and fail again while a command watches it. */
 bool msk_is_same_failure(const MskHostRecord *status, MskHostCommand *command);
-
-bool msk_waits_at(const MskHostRecord *status, const char *gate);
 
 void msk_command_sleep(int64_t duration_us);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/failure/host_fencing.h"
 
+#include <poll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -31,7 +32,6 @@ typedef struct {
     MskRecordTime known_proof; /* of the proof that the host had before */
     MskMonoTime checked_at;    /* for signs of life */
     _Atomic bool is_cancelled;
-    const MskHostRecord *queried;    /* (nullable) nothing is switched */
     const MskPowerOffFacts *allowed; /* (nullable) NULL unless it is a power-off */
     _Atomic bool is_held;            /* by the storm gate, or by power_off.h */
     MskFenced result;
@@ -170,7 +170,7 @@ query_power(const MskRecoveryContext *context, const MskHostRecord *record, MskF
     } else {
         *ret_said = g_strdup(error->message);
     }
-    if (power == MSK_FENCE_POWER_UNKNOWN) {
+    if (power == MSK_FENCE_POWER_UNKNOWN && !msk_is_cancelled(request.cancel_fd)) {
         log_warning("Host %s is missing, and its fence devices do not say whether it is off: %s",
                     host->name, *ret_said);
     }
@@ -202,7 +202,14 @@ log_line(bool is_warning, const char *line, void *data)
 typedef struct {
     MskAnswerLog *log;
     const MskHost *host;
+    int cancel_fd;
 } Asked;
+
+bool
+msk_is_cancelled(int cancel_fd)
+{
+    return cancel_fd >= 0 && poll(&(struct pollfd){.fd = cancel_fd, .events = POLLIN}, 1, 0) > 0;
+}
 
 static void
 note_answer(const MskFenceDevice *device, MskDeviceWord word, const char *failure, int64_t took_us,
@@ -210,20 +217,23 @@ note_answer(const MskFenceDevice *device, MskDeviceWord word, const char *failur
 {
     const Asked *self = data;
 
-    msk_answer_log_add(self->log, self->host->uuid, device, word, failure, took_us);
+    /* An agent that was killed says nothing about its device. */
+    if (!msk_is_cancelled(self->cancel_fd)) {
+        msk_answer_log_add(self->log, self->host->uuid, device, word, failure, took_us);
+    }
 }
 
-/* An agent that was killed says nothing about its device. */
 static void
-note_answer_unless_cancelled(const MskFenceDevice *device, MskDeviceWord word, const char *failure,
-                             int64_t took_us, void *data)
+note_answer_of_fencing(const MskFenceDevice *device, MskDeviceWord word, const char *failure,
+                       int64_t took_us, void *data)
 {
-    const Fencing *self = data;
+    Fencing *self = data;
     const MskRecovery *recovery = self->evacuation->recovery;
 
-    if (!self->is_cancelled) {
-        note_answer(device, word, failure, took_us,
-                    &(Asked){recovery->context->answers, recovery->host});
+    note_answer(device, word, failure, took_us,
+                &(Asked){recovery->context->answers, recovery->host, self->request.cancel_fd});
+    if (word == MSK_SAID_ON && !g_str_equal(device->agent, MSK_BLOCKLIST_AGENT)) {
+        self->result.has_power = true;
     }
 }
 
@@ -235,10 +245,7 @@ run_agents(void *data, G_GNUC_UNUSED unsigned i)
     MskFenced *result = &self->result;
     g_autoptr(GError) error = NULL;
 
-    if (self->queried != NULL) {
-        result->has_power = query_power(recovery->context, self->queried, self->request,
-                                        &result->proof, &result->failure) == MSK_FENCE_POWER_ON;
-    } else if (!msk_act_fence(recovery, &self->request, &result->proof, &error)) {
+    if (!msk_act_fence(recovery, &self->request, &result->proof, &error)) {
         result->proof = (MskProof){0};
         result->failure = error->code != MSK_ERROR_CONFLICT ? g_strdup(error->message) : NULL;
     }
@@ -268,7 +275,6 @@ static bool
 has_to_wait_now(const Fencing *self)
 {
     g_autoptr(GPtrArray) others = NULL;
-    g_auto(MskGateAnswer) answer = {0};
 
     if (self->allowed == NULL ||
         msk_host_table_list_lost(self->evacuation->recovery->context->hosts, &others, NULL) !=
@@ -279,30 +285,49 @@ has_to_wait_now(const Fencing *self)
 
     facts.others = others;
     facts.now = self->view.now;
-    (void) msk_judge_power_off(&facts, &answer); /* the gatekeeper shows the gate */
+    g_auto(MskGateAnswer) answer = msk_judge_power_off(&facts);
+
     return answer.position != MSK_GATE_NEEDS_FENCING;
+}
+
+static bool
+has_been_found_isolated(const Fencing *self)
+{
+    const MskHostRecord *now = self->view.status;
+
+    return self->allowed != NULL && now->wish.fence == MSK_FENCE_BY_RULES &&
+           msk_is_later(now->evidence.isolated_at, self->allowed->host->evidence.isolated_at);
+}
+
+/* The query that had begun before the agents has ended: with a proof, or because no device answers.
+ * Proof can come from elsewhere too. */
+static bool
+is_overtaken(const Fencing *self)
+{
+    const MskHostRecord *now = self->view.status;
+
+    return msk_is_later(now->evidence.proof_at, self->known_proof) ||
+           (self->allowed != NULL && msk_spares_unreachable_devices(now) &&
+            !msk_spares_unreachable_devices(self->allowed->host));
 }
 
 /* A storm does not end an agent that is running, because the host may be off by now, and its
  * instances need that proof. */
 static void
-hold_in_storm(Fencing *self)
+hold_further_devices(Fencing *self)
 {
     const MskGateFacts facts = {.settings = &self->evacuation->settings,
                                 .view = &self->view,
                                 .proof = msk_host_valid_proof(self->view.status, self->view.now)};
-    g_auto(MskGateAnswer) answer = msk_gate_find("storm")->check(&facts);
 
-    self->is_held = answer.position == MSK_GATE_CLOSED || has_to_wait_now(self);
+    self->is_held =
+        msk_is_held_by_storm(&facts) || has_been_found_isolated(self) || has_to_wait_now(self);
 }
 
-/* An observer may query, although its fencing would be deferred. */
 static bool
 is_permitted(const Fencing *self)
 {
-    MskRuling ruling = msk_evacuation_rule(self->evacuation, &self->view, MSK_FOR_FENCING);
-
-    return ruling.kind == MSK_ALLOWED || (ruling.kind == MSK_DEFERRED && self->queried != NULL);
+    return msk_evacuation_rule(self->evacuation, &self->view, MSK_FOR_FENCING).kind == MSK_ALLOWED;
 }
 
 static void
@@ -316,12 +341,11 @@ cancel_if_pointless(void *data)
     (void) msk_host_table_view(evacuation->recovery->context->hosts, evacuation->recovery->host,
                                &evacuation->settings, &self->view, NULL); /* else the last counts */
     if (msk_recovery_is_stopped(evacuation->recovery) ||
-        (view->now.us != 0 && (!is_permitted(self) ||
-                               msk_is_later(view->status->evidence.proof_at, self->known_proof)))) {
+        (view->now.us != 0 && (!is_permitted(self) || is_overtaken(self)))) {
         self->is_cancelled = true;
         (void) eventfd_write(self->request.cancel_fd, 1); /* else the agent runs to its limit */
     } else if (view->status != NULL) {
-        hold_in_storm(self);
+        hold_further_devices(self);
     }
 }
 
@@ -332,13 +356,12 @@ msk_fenced_clear(MskFenced *self)
     g_clear_pointer(&self->cut_off, g_free);
 }
 
-/* Runs the agents on another thread, and watches the record meanwhile.
- * @plan: (nullable) NULL for a query. */
+/* Runs the agents on another thread, and watches the record meanwhile. */
 static MskFenced
 supervise(Fencing self, const MskHostRecord *record, const MskFencePlan *plan)
 {
     MskRecovery *recovery = self.evacuation->recovery;
-    bool may_run = plan == NULL || !g_str_equal(last_device(plan)->agent, MSK_BLOCKLIST_AGENT);
+    bool may_run = !g_str_equal(last_device(plan)->agent, MSK_BLOCKLIST_AGENT);
 
     self.known_proof = record->evidence.proof_at;
     self.result.ended_at = self.checked_at = (MskMonoTime){msk_now_us()};
@@ -354,7 +377,7 @@ supervise(Fencing self, const MskHostRecord *record, const MskFencePlan *plan)
         .is_held = &self.is_held,
         .wait = wait_for_next_run,
         .log = log_line,
-        .answered = note_answer_unless_cancelled,
+        .answered = note_answer_of_fencing,
         .answered_data = &self,
         .data = &self,
         .ret_cut_off = &self.result.cut_off,
@@ -374,12 +397,6 @@ msk_host_fence(MskEvacuation *evacuation, const MskPowerOffFacts *facts)
 {
     return supervise((Fencing){.evacuation = evacuation, .allowed = facts}, facts->host,
                      facts->devices);
-}
-
-MskFenced
-msk_host_ask_power(MskEvacuation *evacuation, const MskHostRecord *record)
-{
-    return supervise((Fencing){.evacuation = evacuation, .queried = record}, record, NULL);
 }
 
 /* A host that is only rebooting would find itself on the blocklist. */
@@ -414,7 +431,7 @@ msk_host_release_locks(MskEvacuation *evacuation)
 }
 
 static bool
-sleep_between_queries(int64_t delay_us, G_GNUC_UNUSED void *data)
+sleep_between_queries(int64_t delay_us, void *asked)
 {
     GMutex lock = {0};
     GCond never = {0};
@@ -422,19 +439,21 @@ sleep_between_queries(int64_t delay_us, G_GNUC_UNUSED void *data)
     g_mutex_lock(&lock);
     (void) msk_task_wait(&never, &lock, msk_now_us() + delay_us); /* nobody wakes it */
     g_mutex_unlock(&lock);
-    return true;
+    return asked == NULL || !msk_is_cancelled(((const Asked *) asked)->cancel_fd);
 }
 
 MskFencePower
-msk_host_query_power(const MskRecoveryContext *context, const MskHostRecord *record,
+msk_host_query_power(const MskRecoveryContext *context, const MskHostRecord *record, int cancel_fd,
                      MskProof *ret_proof, char **ret_said)
 {
+    Asked asked = {context->answers, record->host, cancel_fd};
     const MskFenceRequest request = {.host = record->host->name,
                                      .agents_dir = context->settings->fence_agents_dir,
-                                     .cancel_fd = -1,
+                                     .cancel_fd = cancel_fd,
                                      .wait = sleep_between_queries,
+                                     .data = &asked,
                                      .answered = note_answer,
-                                     .answered_data = &(Asked){context->answers, record->host}};
+                                     .answered_data = &asked};
 
     return query_power(context, record, request, ret_proof, ret_said);
 }

@@ -25,11 +25,15 @@ MskFenceDevice *msk_host_heartbeat_reader(const MskRecoveryContext *context, con
 
 /**
  * msk_host_query_power: switches nothing. For an unreported host only verified devices count.
+ * @cancel_fd: its agent is killed as soon as this is readable; -1: none.
  * @ret_proof: (out) none unless the host is off.
  * @ret_said: (out) (transfer full) what the devices said, for operators.
  */
 MskFencePower msk_host_query_power(const MskRecoveryContext *context, const MskHostRecord *record,
-                                   MskProof *ret_proof, char **ret_said);
+                                   int cancel_fd, MskProof *ret_proof, char **ret_said);
+
+/** msk_is_cancelled: whether such a descriptor is readable. */
+bool msk_is_cancelled(int cancel_fd);
 
 /** msk_host_contradict_off: briefly queries the host's BMC, or its only device.
  *  Returns: (transfer full) (nullable) a sentence for operators if that says "on". */
@@ -61,7 +65,7 @@ typedef struct {
     MskProof proof; /* may be none */
     char *failure;  /* (nullable) why there is no proof; NULL if the run was cancelled */
     char *cut_off;  /* (nullable) set with the proof cut_off; see fence/blocklist.h */
-    bool has_power; /* of a query */
+    bool has_power; /* a device has said "on" */
     MskSwitched switched;
     MskMonoTime ended_at; /* the database can delay the return */
 } MskFenced;
@@ -75,10 +79,6 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskFenced, msk_fenced_clear)
  * @facts: by which the power-off was allowed. It is judged again before each further device.
  */
 MskFenced msk_host_fence(MskEvacuation *evacuation, const MskPowerOffFacts *facts);
-
-/** msk_host_ask_power: msk_host_query_power(), which ends early as msk_host_fence() does. So a dead
- *  BMC does not keep an operator's confirmation waiting. */
-MskFenced msk_host_ask_power(MskEvacuation *evacuation, const MskHostRecord *record);
 
 /** msk_host_release_locks: puts a host that has just been proven off on Ceph's blocklist, if it has
  *  that device. Otherwise each new QEMU process waits 30 s for the lock of its predecessor. */

@@ -53,7 +53,7 @@ choose_action(const MskRecoveryContext *context, const MskHostRecord *record, ch
         *ret_reason = g_strconcat(cause, ", and Nova's heartbeats do not speak against that", NULL);
         return MSK_WOULD_EVACUATE;
     }
-    MskFencePower power = msk_host_query_power(context, record, &proof, &said);
+    MskFencePower power = msk_host_query_power(context, record, -1, &proof, &said);
 
     *ret_reason = power == MSK_FENCE_POWER_UNKNOWN
                       ? g_strdup_printf("%s. The fencing might have failed: %s", cause, said)

@@ -22,7 +22,7 @@
 bool
 msk_release_ends_suspicion(const MskHostRecord *status)
 {
-    return status->power.victim != NULL || g_strcmp0(status->waits_for, "device") == 0;
+    return status->power.victim != NULL || msk_waits_at(status, MSK_WAIT_DEVICE);
 }
 
 bool
@@ -31,8 +31,8 @@ msk_check_release(const MskHostRecord *status, GError **error)
     if (msk_release_ends_suspicion(status)) {
         return true;
     }
-    if (g_strcmp0(status->waits_for, "gain") == 0 && !status->wish.is_cancelled) {
-        g_autofree char *remedy = msk_gate_remedy(msk_gate_find("gain"), status->host->name);
+    if (msk_waits_at(status, MSK_WAIT_GAIN) && !status->wish.is_cancelled) {
+        g_autofree char *remedy = msk_gate_remedy(MSK_WAIT_GAIN, status->host->name);
 
         return msk_refuse(status, error,
                           "is not released, because that would change nothing: %s. %s",
@@ -41,7 +41,7 @@ msk_check_release(const MskHostRecord *status, GError **error)
     MskHostState state = msk_host_record_shown_state(status);
 
     bool waits_for_storage =
-        msk_host_state_is_failed(state) && g_strcmp0(status->waits_for, "storage") == 0;
+        msk_host_state_is_failed(state) && msk_waits_at(status, MSK_WAIT_STORAGE);
 
     if (state != MSK_HOST_SUSPECT && !waits_for_storage &&
         !(state == MSK_HOST_FENCING && status->wish.is_cancelled)) {
@@ -88,9 +88,9 @@ store_trust(MskRecordChange *change, void *data)
         msk_record_change_add_event(change, MSK_EVENT_RELEASED, NULL);
     }
     /* A silent host has no attempt, and the next query of its devices can be minutes away. */
-    if (msk_waits_at(change->host, "device") && !change->host->attempts.is_claimed) {
-        msk_host_record_wait(change->host, "fencing",
-                             "it is silent, and no monitor has reported it", (MskWallTime){0});
+    if (msk_waits_at(change->host, MSK_WAIT_DEVICE) && !change->host->attempts.is_claimed) {
+        msk_host_set_wait(change->host, MSK_WAIT_PROOF,
+                          "it is silent, and no monitor has reported it", (MskWallTime){0});
     }
     return true;
 }
@@ -279,7 +279,7 @@ can_return(const MskHostRecord *status, const MskHostCommand *command, GError **
                               ? ". If you have disabled it in Nova, enable it there"
                               : "");
     }
-    if (status->attempts.is_claimed && msk_gate_find(status->waits_for) != NULL) {
+    if (status->attempts.is_claimed && msk_host_gate(status) != NULL) {
         return msk_refuse(
             status, error,
             "has failed, and its recovery is held by gate '%s'. That ends by itself if "

@@ -77,14 +77,15 @@ msk_read_gain(const MskRecoveryContext *context, const MskHostRecord *record)
 
 /* Hosts that were lost together wait for minutes anyway. */
 static bool
-is_lost_alone(const MskRecoveryContext *context, const MskHostRecord *record)
+is_lost_alone(const MskRecoveryContext *context, const MskHostRecord *record,
+              const MskHostSettings *settings)
 {
     g_autoptr(GPtrArray) others = NULL;
 
     if (msk_host_table_list_lost(context->hosts, &others, NULL) != MSK_STORE_DONE) {
         return false;
     }
-    g_autofree char *lost_with = msk_list_lost_with(record, others);
+    g_autofree char *lost_with = msk_list_lost_with(record, others, settings);
 
     return lost_with == NULL;
 }
@@ -100,7 +101,7 @@ msk_prepare_gain(const MskRecoveryContext *context, const MskHost *host)
         msk_host_table_view(context->hosts, host, &settings, &view, NULL) == MSK_STORE_DONE &&
         view.status != NULL && view.status->evidence.absence == MSK_ABSENCE_SILENT &&
         msk_age_us(view.status->evidence.missing_since, view.now) < MSK_NOVA_DOWN_US &&
-        is_lost_alone(context, view.status) &&
+        is_lost_alone(context, view.status, &settings) &&
         msk_read_gain(context, view.status) == MSK_GAIN_EVACUATION) {
         msk_host_table_note_gain(context->hosts, host->uuid);
     }
@@ -117,8 +118,8 @@ store_switching(MskRecordChange *change, G_GNUC_UNUSED void *data)
         record->power.switch_began_at = change->now;
         record->power.switch_ended_at = (MskRecordTime){0};
     }
-    if (g_strcmp0(record->waits_for, "fencing") != 0) {
-        msk_host_record_wait(record, NULL, NULL, (MskWallTime){0});
+    if (!msk_waits_at(record, MSK_WAIT_PROOF)) {
+        msk_host_set_wait(record, MSK_WAIT_NONE, NULL, (MskWallTime){0});
     }
     return true;
 }
@@ -178,23 +179,39 @@ msk_close_interrupted_switch(MskRecovery *recovery, const MskHostRecord *record)
            msk_recovery_change(recovery, store_interruption, NULL, NULL);
 }
 
-/* ---- a missing host has power ------------------------------------------------------------ */
+/* ---- what its devices answer ------------------------------------------------------------- */
 
 typedef struct {
     const MskHostRecord *record;
+    int64_t took_us; /* of the query */
 } Seen;
+
+static bool
+is_as_seen(const MskHostRecord *record, const Seen *seen)
+{
+    return record->evidence.missing_since.us == seen->record->evidence.missing_since.us &&
+           record->evidence.proof_at.us == seen->record->evidence.proof_at.us;
+}
 
 static bool
 store_power(MskRecordChange *change, void *data)
 {
-    const MskHostEvidence *seen = &((const Seen *) data)->record->evidence;
-    const MskHostEvidence *evidence = &change->host->evidence;
-
-    if (evidence->missing_since.us != seen->missing_since.us ||
-        evidence->proof_at.us != seen->proof_at.us) {
+    if (!is_as_seen(change->host, data)) {
         return false;
     }
     msk_liveness_add_power(change->host, change->now);
+    return true;
+}
+
+static bool
+store_no_answer(MskRecordChange *change, void *data)
+{
+    MskRecordTime *since = &change->host->power.unanswered_since;
+
+    if (!is_as_seen(change->host, data) || since->us != 0) {
+        return false;
+    }
+    *since = msk_time_add(change->now, -((const Seen *) data)->took_us);
     return true;
 }
 
@@ -258,13 +275,24 @@ msk_note_power(const MskRecoveryContext *context, const MskClaimRef *ref, const 
 
         if (suspect != NULL && !is_identified(context, seen->host)) {
             result = change_host(context, ref, suspect, store_suspicion,
-                                 &(Seen){suspect == seen ? other : seen}, error);
+                                 &(Seen){.record = suspect == seen ? other : seen}, error);
         }
     }
-    if (result == MSK_STORE_DONE && (!seen->power.had_power || seen->evidence.proof_kind != NULL)) {
-        result = change_host(context, ref, seen, store_power, &(Seen){seen}, error);
+    if (result == MSK_STORE_DONE && (!seen->power.had_power || seen->evidence.proof_kind != NULL ||
+                                     seen->power.unanswered_since.us != 0)) {
+        result = change_host(context, ref, seen, store_power, &(Seen){.record = seen}, error);
     }
     return result;
+}
+
+MskStoreResult
+msk_note_no_answer(const MskRecoveryContext *context, const MskClaimRef *ref,
+                   const MskHostRecord *seen, MskMonoTime began, GError **error)
+{
+    return seen->power.unanswered_since.us != 0
+               ? MSK_STORE_DONE
+               : change_host(context, ref, seen, store_no_answer,
+                             &(Seen){seen, msk_now_us() - began.mono_us}, error);
 }
 
 /* ---- the end of a suspicion -------------------------------------------------------------- */
@@ -304,51 +332,21 @@ check_victim(const MskJob *job)
         msk_store_host_contact(store, victim->uuid, &contact, NULL) == MSK_STORE_DONE &&
         msk_age_us(record->power.switch_ended_at, contact.seen_at) > MSK_SAME_CAUSE_US &&
         msk_is_later(record->power.switch_began_at, contact.boot_seen_at)) {
-        (void) change_host(job->context, &job->lease, record, store_acquittal, &(Seen){record},
-                           NULL); /* as above */
+        (void) change_host(job->context, &job->lease, record, store_acquittal,
+                           &(Seen){.record = record}, NULL); /* as above */
     }
-}
-
-/* ---- the engine's loop ------------------------------------------------------------------- */
-
-static void
-query_second_host(const MskJob *job)
-{
-    MskProof unused;
-    g_autofree char *said = NULL;
-
-    if (msk_host_query_power(job->context, job->data, &unused, &said) == MSK_FENCE_POWER_ON) {
-        (void) msk_note_power(job->context, &job->lease, job->data, NULL); /* or the next job */
-    }
-}
-
-/* On a site of three hosts the storm gate holds the second, while the first is being evacuated. */
-static bool
-is_held_second_host(const MskHostOverview *overview, const MskHostRecord *record)
-{
-    if (record->state != MSK_HOST_SUSPECT || record->waits_for == NULL || record->power.had_power) {
-        return false;
-    }
-    for (unsigned i = 0; i < overview->troubled->len; i++) {
-        if (msk_would_suspect(record, g_ptr_array_index(overview->troubled, i)) != NULL) {
-            return true;
-        }
-    }
-    return false;
 }
 
 void
-msk_watch_suspicion(MskJobs *jobs, const MskHostOverview *overview, const MskHostRecord *record)
+msk_watch_suspicion(MskJobs *jobs, const MskHostRecord *record)
 {
-    bool is_suspect = record->power.victim != NULL;
-
-    if (!is_suspect && !is_held_second_host(overview, record)) {
+    if (record->power.victim == NULL) {
         return;
     }
     g_autofree char *key = g_strconcat("suspicion of ", record->host->uuid, NULL);
 
-    if (msk_jobs_is_due(jobs, key, is_suspect ? MSK_RETURN_POLL_US : MSK_LONGEST_FENCE_PAUSE_US)) {
-        msk_jobs_start(jobs, key, is_suspect ? check_victim : query_second_host,
-                       msk_host_record_copy(record), (GDestroyNotify) msk_host_record_free);
+    if (msk_jobs_is_due(jobs, key, MSK_RETURN_POLL_US)) {
+        msk_jobs_start(jobs, key, check_victim, msk_host_record_copy(record),
+                       (GDestroyNotify) msk_host_record_free);
     }
 }

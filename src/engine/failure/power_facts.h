@@ -35,10 +35,14 @@ bool msk_close_interrupted_switch(MskRecovery *recovery, const MskHostRecord *re
 MskStoreResult msk_note_power(const MskRecoveryContext *context, const MskClaimRef *ref,
                               const MskHostRecord *seen, GError **error);
 
+/** msk_note_no_answer: no device of the missing host has told its power, in a query or a fencing
+ *  that has lasted from @began until now. @seen, Returns: as above. */
+MskStoreResult msk_note_no_answer(const MskRecoveryContext *context, const MskClaimRef *ref,
+                                  const MskHostRecord *seen, MskMonoTime began, GError **error);
+
 /** msk_end_suspicion: Returns: false if the device of that host is not suspect. */
 bool msk_end_suspicion(MskRecordChange *change, const char *reason);
 
-/** msk_watch_suspicion: begins a suspicion while the second host is held at another gate, and ends
- *  it when that host returns without having booted. Does not block. */
-void msk_watch_suspicion(MskJobs *jobs, const MskHostOverview *overview,
-                         const MskHostRecord *record);
+/** msk_watch_suspicion: ends a suspicion when the second host returns without having booted. Does
+ *  not block. */
+void msk_watch_suspicion(MskJobs *jobs, const MskHostRecord *record);

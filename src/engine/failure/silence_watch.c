@@ -95,116 +95,166 @@ has_verified_device(const MskRecoveryContext *context, const MskHost *host)
     return plan != NULL && msk_fence_plan_keep_verified(plan, host->name);
 }
 
-/* The silence of a host on maintenance is no failure, so it gets no record. It suggests a network
- * fault all the same. @ret: (out) (nullable) the name of one that fell silent with @own's host. */
-static bool
-find_parked_companion(MskStore *store, const MskHostContact *own, char **ret, GError **error)
+/* A host that is overdue in its backend. */
+typedef struct {
+    MskHostRecord *record;
+    MskHostSettings settings;
+    MskLifeCheck check;
+} Quiet;
+
+static void
+free_quiet(void *data)
 {
-    const MskHostFilter parked = {.on_maintenance = 1, .reserved = -1};
-    g_autoptr(GPtrArray) hosts = NULL;
+    Quiet *self = data;
 
-    if (msk_store_host_list(store, &parked, NULL, &hosts, error) != MSK_STORE_DONE) {
-        return false;
-    }
-    for (unsigned i = 0; i < hosts->len && *ret == NULL; i++) {
-        const MskHost *host = g_ptr_array_index(hosts, i);
-        g_autoptr(MskHostRecord) record = NULL;
-        MskHostContact contact = {0};
+    msk_host_record_free(self->record);
+    g_free(self);
+}
 
-        if (msk_store_host_record(store, host->uuid, &record, error) == MSK_STORE_FAILED) {
-            return false;
-        }
-        if (record == NULL || !record->wish.maintenance || !msk_host_is_alive(record)) {
-            continue;
-        }
-        if (msk_store_host_contact(store, host->uuid, &contact, error) != MSK_STORE_DONE) {
-            return false;
-        }
-        if (contact.interval_us != 0 && !contact.is_shutting_down &&
-            !msk_contact_is_on_time(&contact) &&
-            ABS(msk_age_us(contact.seen_at, own->seen_at)) <= MSK_SAME_CAUSE_US) {
-            *ret = g_strdup(host->name);
+/* @quiet: (element-type Quiet) gets the host, unless it is this engine's own or was removed. */
+static MskStoreResult
+read_quiet(const MskRecoveryContext *context, const MskHostOverview *overview, MskMonoTime read_at,
+           const MskHost *host, const MskLife *life, GPtrArray *quiet, GError **error)
+{
+    g_autoptr(MskHostRecord) record = NULL;
+    MskStoreResult result = msk_store_host_record(context->store, host->uuid, &record, error);
+
+    if (result != MSK_STORE_DONE || msk_engine_runs_on(context, host) ||
+        (!msk_liveness_heeds_silence(record) &&
+         !(record->wish.maintenance && msk_host_is_alive(record)))) {
+        return result;
+    }
+    Quiet *self = g_new0(Quiet, 1);
+
+    g_ptr_array_add(quiet, self);
+    self->record = g_steal_pointer(&record);
+    self->settings = msk_records_settings(context, self->record);
+    self->check = (MskLifeCheck){.life = *life,
+                                 .has_heartbeats = context->host_backend->heartbeat_us > 0,
+                                 .settings = &self->settings,
+                                 .read_at = read_at,
+                                 .now = overview->now};
+    if (!msk_read_monitor_signs(context->store, self->record, &self->check, error)) {
+        return MSK_STORE_FAILED;
+    }
+    MskHostContact *contact = &self->check.contact;
+
+    contact->is_shutting_down = contact->is_shutting_down || has_announced_shutdown(overview, host);
+    /* While its check-ins go on, only its nova-compute or libvirtd has failed, or RabbitMQ. */
+    if (!msk_contact_is_on_time(contact) ||
+        life->checked_us - life->silent_since_us - msk_age_us(contact->seen_at, overview->now) <
+            life->interval_us + MSK_SILENCE_POLL_US) {
+        msk_read_beat(context, self->record, &self->check);
+    }
+    return MSK_STORE_DONE;
+}
+
+/* Whether @other has fallen silent too, although its record does not say so: it is found missing a
+ * few seconds later, or never if it is on maintenance. Such a host is often switched off by hand.
+ */
+static bool
+is_companion(const Quiet *self, const Quiet *other)
+{
+    const MskHostContact *contact = &other->check.contact;
+    int64_t apart_us = ABS(msk_age_us(contact->seen_at, self->check.contact.seen_at));
+
+    return other != self && msk_host_is_alive(other->record) && contact->interval_us != 0 &&
+           !contact->is_shutting_down &&
+           (!msk_contact_is_on_time(contact) || other->check.beat.verdict == MSK_BEAT_STOPPED) &&
+           other->check.contact.cluster != MSK_CLUSTER_LEFT &&
+           apart_us <= (other->record->host->on_maintenance ? MSK_SAME_CAUSE_US
+                                                            : self->settings.storm_window_us);
+}
+
+/* In a few seconds its storage heartbeat shows whether it is a companion. */
+static bool
+is_another_undecided(const Quiet *self, const GPtrArray *quiet)
+{
+    for (unsigned i = 0; i < quiet->len; i++) {
+        const Quiet *other = g_ptr_array_index(quiet, i);
+
+        if (other != self && other->check.beat.verdict == MSK_BEAT_PENDING &&
+            msk_host_is_alive(other->record)) {
+            return true;
         }
     }
-    return true;
+    return false;
 }
 
 typedef struct {
-    const MskLifeCheck *check;
-    MskRecordTime alive_at; /* in the record that was judged */
-    MskSilenceGrade grade;
-    const char *companion; /* (nullable) */
+    const Quiet *host;
+    const GPtrArray *quiet;
+    bool is_missing; /* it becomes so now */
+    bool has_failed; /* the same */
 } Verdict;
 
 static bool
 store_verdict(MskRecordChange *change, void *data)
 {
     const Verdict *self = data;
-    bool was_alive = msk_host_is_alive(change->host);
+    const MskLifeCheck *check = &self->host->check;
+    MskHostRecord *record = change->host;
+    bool was_alive = msk_host_is_alive(record);
 
-    if (change->host->evidence.alive_at.us != self->alive_at.us ||
-        !msk_liveness_add_silence(change->host, self->grade == MSK_SILENCE_FENCEABLE,
-                                  change->now)) {
+    if (record->evidence.alive_at.us != self->host->record->evidence.alive_at.us ||
+        !msk_liveness_heeds_silence(record)) {
         return false;
     }
-    if (change->host->power.lost_with == NULL) {
-        change->host->power.lost_with = g_strdup(self->companion);
+    if ((self->is_missing || self->has_failed) &&
+        msk_liveness_add_silence(record, self->has_failed, change->now)) {
+        for (unsigned i = 0; i < self->quiet->len; i++) {
+            const Quiet *other = g_ptr_array_index(self->quiet, i);
+
+            if (is_companion(self->host, other)) {
+                msk_add_lost_with(record, other->record->host->name);
+            }
+        }
+        (void) msk_liveness_date_loss(record, check); /* it is stored anyway, as are the next */
     }
-    (void) msk_liveness_date_loss(change->host, self->check);      /* it is stored anyway */
-    (void) msk_host_advance(change, self->check->settings, false); /* the engine goes on */
+    (void) msk_liveness_add_beat(record, check->beat, change->now);
+    (void) msk_host_advance(change, check->settings, false); /* the engine goes on */
+    (void) msk_note_silent_wait(record, check);
     if (was_alive) {
-        msk_note_last_heard(change, self->check);
+        msk_note_last_heard(change, check);
     }
     return true;
 }
 
 static MskStoreResult
-judge_host(const MskJob *job, const MskHostOverview *overview, MskMonoTime read_at,
-           const MskHost *host, const MskLife *life, GError **error)
+judge_host(const MskJob *job, Quiet *self, const GPtrArray *quiet, GError **error)
 {
     const MskRecoveryContext *context = job->context;
-    g_autoptr(MskHostRecord) record = NULL;
-    MskStoreResult result = msk_store_host_record(context->store, host->uuid, &record, error);
+    MskHostRecord *record = self->record;
+    const MskLifeCheck *check = &self->check;
 
-    if (result != MSK_STORE_DONE || !msk_liveness_heeds_silence(record) ||
-        msk_engine_runs_on(context, host)) {
-        return result;
+    if (!msk_liveness_heeds_silence(record)) {
+        return MSK_STORE_DONE;
     }
-    MskHostSettings settings = msk_records_settings(context, record);
-    MskLifeCheck check = {.life = *life,
-                          .has_heartbeats = context->host_backend->heartbeat_us > 0,
-                          .settings = &settings,
-                          .read_at = read_at,
-                          .now = overview->now};
-
-    if (!msk_read_monitor_signs(context->store, record, &check, error)) {
-        return MSK_STORE_FAILED;
-    }
-    check.contact.is_shutting_down =
-        check.contact.is_shutting_down || has_announced_shutdown(overview, host);
     /* If this cannot be decided now, the host's recovery asks again. */
-    if (life->is_disabled && !msk_contact_is_on_time(&check.contact) &&
-        check.contact.cluster != MSK_CLUSTER_MEMBER &&
-        msk_note_servicing(context, &job->lease, record, &check.contact) == MSK_SERVICING_YES) {
+    if (check->life.is_disabled && msk_life_is_quiet(&check->life) &&
+        !msk_contact_is_on_time(&check->contact) && check->contact.cluster != MSK_CLUSTER_MEMBER &&
+        msk_note_servicing(context, &job->lease, record, &check->contact) == MSK_SERVICING_YES) {
         return MSK_STORE_DONE;
     }
-    Verdict verdict = {.check = &check,
-                       .alive_at = record->evidence.alive_at,
-                       .grade = msk_judge_silence(record, &check).grade};
-    g_autofree char *companion = NULL;
+    /* The copy of the record shows without a transaction whether anything is new. */
+    bool has_changed = msk_liveness_add_beat(record, check->beat, check->now);
+    MskSilenceGrade grade = msk_judge_silence(record, check).grade;
+    Verdict verdict = {.host = self,
+                       .quiet = quiet,
+                       .is_missing = msk_host_is_alive(record) && grade != MSK_SILENCE_NONE,
+                       .has_failed = grade >= MSK_SILENCE_BLOCKABLE &&
+                                     !is_another_undecided(self, quiet) &&
+                                     (msk_beat_allows_blocklist(check->beat) ||
+                                      has_verified_device(context, record->host))};
 
-    if (msk_host_is_alive(record)
-            ? verdict.grade == MSK_SILENCE_NONE
-            : verdict.grade != MSK_SILENCE_FENCEABLE || !has_verified_device(context, host)) {
+    if (!msk_note_silent_wait(record, check) && !has_changed && !verdict.is_missing &&
+        !verdict.has_failed) {
         return MSK_STORE_DONE;
     }
-    if (verdict.grade == MSK_SILENCE_FENCEABLE &&
-        !find_parked_companion(context->store, &check.contact, &companion, error)) {
-        return MSK_STORE_FAILED;
-    }
-    verdict.companion = companion;
-    result = msk_records_change(context, &job->lease, &(MskRecordScope){.host_uuid = host->uuid},
-                                store_verdict, &verdict, NULL, error);
+    MskStoreResult result =
+        msk_records_change(context, &job->lease, &(MskRecordScope){.host_uuid = record->host->uuid},
+                           store_verdict, &verdict, NULL, error);
+
     context->wake(context->wake_data);
     return result;
 }
@@ -222,6 +272,7 @@ judge_hosts(const MskJob *job, GError **error)
     MskSilenceWatch *self = job->data;
     const MskRecoveryContext *context = job->context;
     g_auto(MskHostOverview) overview = {0};
+    g_autoptr(GPtrArray) quiet = g_ptr_array_new_with_free_func(free_quiet);
     MskMonoTime read_at = {0};
     int64_t began_us = msk_now_us();
 
@@ -235,7 +286,7 @@ judge_hosts(const MskJob *job, GError **error)
         if (i == 0) {
             self->interval_us = pause_after(began_us);
         }
-        if (!msk_life_is_quiet(&life)) {
+        if (!msk_life_is_overdue(&life)) {
             continue;
         }
         if (overview.troubled == NULL) {
@@ -244,7 +295,13 @@ judge_hosts(const MskJob *job, GError **error)
             }
             read_at.mono_us = msk_now_us();
         }
-        MskStoreResult result = judge_host(job, &overview, read_at, host, &life, error);
+        if (read_quiet(context, &overview, read_at, host, &life, quiet, error) ==
+            MSK_STORE_FAILED) {
+            return MSK_STORE_FAILED;
+        }
+    }
+    for (unsigned i = 0; i < quiet->len; i++) {
+        MskStoreResult result = judge_host(job, g_ptr_array_index(quiet, i), quiet, error);
 
         if (result == MSK_STORE_FAILED || result == MSK_STORE_LOST) {
             return result;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/datetime.h"
+#include "engine/host/liveness.h"
 #include "engine/settings/time_limits.h"
 
 static const MskGateAnswer quietly_open = {.position = MSK_GATE_OPEN};
@@ -24,7 +25,7 @@ static MskGateAnswer G_GNUC_PRINTF(3, 4)
     char *reason = g_strdup_vprintf(format, arguments);
 
     va_end(arguments);
-    return (MskGateAnswer){position, reason, {until_wall_us}};
+    return (MskGateAnswer){.position = position, .reason = reason, .until = {until_wall_us}};
 }
 
 static const char *
@@ -43,7 +44,10 @@ is_alive_without_storage(const MskGateFacts *facts)
 static bool
 needs_fence_device(const MskGateFacts *facts)
 {
-    return is_alive_without_storage(facts) || facts->view->status->evidence.is_unreported;
+    const MskHostEvidence *evidence = &facts->view->status->evidence;
+
+    return is_alive_without_storage(facts) || evidence->is_unreported ||
+           evidence->isolated_at.us != 0;
 }
 
 /* ---- what operators want ----------------------------------------------------------------- */
@@ -66,6 +70,49 @@ check_armed(const MskGateFacts *facts)
     return option != NULL
                ? answer(MSK_GATE_CLOSED, 0,
                         "the recovery of hosts is turned off by [host_failure] %s", option)
+               : quietly_open;
+}
+
+/* ---- whether its instances still work ---------------------------------------------------- */
+
+static bool
+heeds_beat(const MskGateFacts *facts)
+{
+    return msk_liveness_heeds_beat(facts->view->status) &&
+           facts->view->status->wish.fence == MSK_FENCE_BY_RULES;
+}
+
+static MskGateAnswer
+check_isolated(const MskGateFacts *facts)
+{
+    const MskHostRecord *status = facts->view->status;
+    MskRecordTime end = msk_isolation_end(status, facts->settings);
+
+    if (!heeds_beat(facts) || status->evidence.isolated_at.us == 0) {
+        return quietly_open;
+    }
+    /* The time limit allows a power-off, and nothing less. */
+    if (end.us != 0 && facts->devices == MSK_DEVICES_UNREAD) {
+        return (MskGateAnswer){.position = MSK_GATE_NEEDS_DEVICES};
+    }
+    if (facts->devices != MSK_DEVICES_SOME) {
+        end = (MskRecordTime){0};
+    }
+    if (end.us != 0 && !msk_is_later(end, facts->view->now)) {
+        return quietly_open;
+    }
+    return (MskGateAnswer){.position = MSK_GATE_CLOSED,
+                           .reason = msk_describe_isolation(status),
+                           .until = msk_to_wall(end, status->ahead_us)};
+}
+
+static MskGateAnswer
+check_beat_is_read(const MskGateFacts *facts)
+{
+    return heeds_beat(facts) && facts->beat.verdict == MSK_BEAT_PENDING &&
+                   facts->view->status->evidence.isolated_at.us == 0
+               ? answer(MSK_GATE_CLOSED, 0, "the storage heartbeat of host '%s' is being read",
+                        host_of(facts))
                : quietly_open;
 }
 
@@ -116,6 +163,14 @@ check_storm(const MskGateFacts *facts)
         "%%, which suggests a network fault. %s",
         count->n_failed, count->n_hosts, in_segment ? "the failover segment" : "all segments",
         in_segment ? facts->settings->storm_segment_percent : facts->settings->storm_percent, end);
+}
+
+bool
+msk_is_held_by_storm(const MskGateFacts *facts)
+{
+    g_auto(MskGateAnswer) storm = check_storm(facts);
+
+    return storm.position == MSK_GATE_CLOSED;
 }
 
 static MskGateAnswer
@@ -257,6 +312,17 @@ is_renewable(const MskGateFacts *facts)
            !(facts->may_be_dumping && facts->heartbeat_us > 0);
 }
 
+/* Its power devices have failed, but the blocklist will take their place in a moment. */
+static bool
+awaits_blocklist(const MskGateFacts *facts)
+{
+    return heeds_beat(facts) && facts->devices == MSK_DEVICES_SOME &&
+           (facts->fencing_failure != NULL ||
+            facts->view->status->power.unanswered_since.us != 0) &&
+           (msk_beat_awaits_blocklist(facts->beat) ||
+            (msk_beat_allows_blocklist(facts->beat) && !msk_has_stayed_silent(facts)));
+}
+
 static MskGateAnswer
 check_fencing(const MskGateFacts *facts)
 {
@@ -281,6 +347,15 @@ check_fencing(const MskGateFacts *facts)
                       "fencing failed, so Nova's heartbeat decides instead ([fencing] "
                       "fallback_to_heartbeat = true): %s",
                       facts->fencing_failure);
+    }
+    if (awaits_blocklist(facts)) {
+        MskGateAnswer wait = answer(MSK_GATE_CLOSED, 0,
+                                    "no fence device has switched host '%s' off, so it is put on "
+                                    "Ceph's blocklist if its storage heartbeat stays silent",
+                                    host_of(facts));
+
+        wait.gate = MSK_WAIT_ISOLATION_CHECK;
+        return wait;
     }
     if (facts->fencing_failure != NULL && !facts->is_fencing_due) {
         return answer(MSK_GATE_CLOSED, 0, "%s", facts->fencing_failure);
@@ -328,106 +403,45 @@ check_heartbeat(const MskGateFacts *facts)
                   host_of(facts), life->reason);
 }
 
-/* ---- the table --------------------------------------------------------------------------- */
+/* ---- all gates, in their order ----------------------------------------------------------- */
 
-const MskGate msk_gates[] = {
-    {.name = "paused",
-     .check = check_paused,
-     .life_poll_us = MSK_SECONDS(5),
-     .advice = "When the planned work is done, run",
-     .remedy = MSK_DO_RESUME},
-    {.name = "armed",
-     .check = check_armed,
-     .life_poll_us = MSK_SECONDS(5),
-     .advice = "Turn the recovery of hosts on again in [host_failure], and reload masakari-engine"},
-    {.name = "storm",
-     .check = check_storm,
-     .life_poll_us = MSK_SECONDS(5),
-     .keeps_place = true,
-     .advice = "If the network is at fault, 'masakari-manage recovery pause' holds the hosts "
-               "whatever this gate does. If the host has really failed, run",
-     .remedy = MSK_DO_RELEASE},
-    {.name = "storage",
-     .check = check_storage,
-     .life_poll_us = MSK_SECONDS(5),
-     .keeps_place = true,
-     .advice = "Repair the storage. If the instances of this host do not use it, run",
-     .remedy = MSK_DO_RELEASE},
-    {.name = "rate",
-     .check = check_rate,
-     .life_poll_us = MSK_SECONDS(5),
-     .keeps_place = true,
-     .advice = "Wait for the host's turn, or run",
-     .remedy = MSK_DO_RELEASE},
-    {.name = "fencing",
-     .check = check_fencing,
-     .life_poll_us = MSK_SECONDS(1),
-     .gives_up = true,
-     .advice = "Repair the host's fence device, or make sure that the host is powered off and run",
-     .remedy = MSK_DO_CONFIRM_OFF},
-    {.name = "heartbeat",
-     .check = check_heartbeat,
-     .life_poll_us = MSK_SECONDS(1),
-     .gives_up = true,
-     .keeps_place = true,
-     .advice = "Wait until Nova shows the host down, or make sure that it is powered off and run",
-     .remedy = MSK_DO_CONFIRM_OFF},
-};
-const size_t msk_n_gates = G_N_ELEMENTS(msk_gates);
-
-const MskGate msk_scheduler_gate = {
-    .name = "scheduler",
-    .life_poll_us = MSK_SECONDS(2),
-    .advice = "Start that service of Nova; the evacuation then continues by itself"};
-
-/* power_off.c answers for these, when the gate "fencing" asks for a power-off. */
-static const MskGate power_off_gates[] = {
-    {.name = "device",
-     .life_poll_us = MSK_SECONDS(5),
-     .advice = "Make sure that the host that was to be fenced is off, power the other one on, and "
-               "correct the addresses of the fence devices. Warning: with a wrong address, the "
-               "next fencing powers off another healthy host. When they are right, run",
-     .remedy = MSK_DO_RELEASE},
-    {.name = "gain",
-     .life_poll_us = MSK_SECONDS(5),
-     .advice = "Wait for the host to come back. To power it off now, and evacuate what can be "
-               "evacuated, run",
-     .remedy = MSK_DO_FENCE},
-};
-
-const MskGate *
-msk_gate_find(const char *name)
+MskGateAnswer
+msk_ask_gates(const MskGateFacts *facts, GArray *opened)
 {
-    for (size_t i = 0; i < msk_n_gates; i++) {
-        if (g_strcmp0(msk_gates[i].name, name) == 0) {
-            return &msk_gates[i];
+    static const struct {
+        MskWaitKind gate;
+        MskGateAnswer (*check)(const MskGateFacts *facts);
+    } gates[] = {
+        {MSK_WAIT_PAUSED, check_paused},
+        {MSK_WAIT_ARMED, check_armed},
+        /* Before the storm gate, which would announce the power-off of an isolated rack. */
+        {MSK_WAIT_ISOLATED, check_isolated},
+        {MSK_WAIT_ISOLATION_CHECK, check_beat_is_read},
+        {MSK_WAIT_STORM, check_storm},
+        {MSK_WAIT_STORAGE, check_storage},
+        {MSK_WAIT_RATE, check_rate},
+        {MSK_WAIT_PROOF, check_fencing},
+        {MSK_WAIT_HEARTBEAT, check_heartbeat},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(gates); i++) {
+        MskGateAnswer found = gates[i].check(facts);
+
+        found.gate = found.gate != MSK_WAIT_NONE ? found.gate : gates[i].gate;
+        if (found.position != MSK_GATE_OPEN) {
+            return found;
+        }
+        if (opened != NULL && found.reason != NULL) {
+            g_array_append_val(opened, found);
+        } else {
+            msk_gate_answer_clear(&found);
         }
     }
-    for (size_t i = 0; i < G_N_ELEMENTS(power_off_gates); i++) {
-        if (g_strcmp0(power_off_gates[i].name, name) == 0) {
-            return &power_off_gates[i];
-        }
-    }
-    return g_strcmp0(msk_scheduler_gate.name, name) == 0 ? &msk_scheduler_gate : NULL;
+    return quietly_open;
 }
 
 char *
 msk_resume_command(const MskPause *pause)
 {
     return msk_remedy_line(MSK_DO_RESUME, pause->segment);
-}
-
-char *
-msk_gate_command(const MskGate *self, const char *host)
-{
-    return msk_remedy_line(self->remedy, self->remedy != MSK_DO_RESUME ? host : NULL);
-}
-
-char *
-msk_gate_remedy(const MskGate *self, const char *host)
-{
-    g_autofree char *command = msk_gate_command(self, host);
-
-    return command != NULL ? g_strdup_printf("%s: %s", self->advice, command)
-                           : g_strconcat(self->advice, ".", NULL);
 }

@@ -5,13 +5,14 @@
  * gates: the conditions under which a host may be evacuated. An instance that still runs there
  * would run twice, and corrupt its disks.
  *
- * A gate is one row of the table at the end of gates.c, and one function. The functions are pure;
+ * A gate is one row of the table in wait.c, and one function of gates.c. The functions are pure;
  * gatekeeper.c gathers their facts and does what they ask for.
  */
 
+#include "engine/host/beat.h"
 #include "engine/host/host_table.h"
 #include "engine/host/life.h"
-#include "engine/host/remedy.h"
+#include "engine/host/wait.h"
 #include "fence/proof.h"
 #include "store/records/pauses.h"
 
@@ -28,6 +29,7 @@ typedef struct {
     bool may_be_dumping;     /* the last proof is of a crash dump, and no sign of life followed */
     int64_t heartbeat_us;    /* see MskHostBackend */
     MskLife life;
+    MskBeat beat;
     bool is_report_fresh; /* the host cannot have been started again since */
     MskDevices devices;
     const char *fencing_failure; /* (nullable) of the last try */
@@ -46,6 +48,7 @@ typedef enum {
 } MskGatePosition;
 
 typedef struct {
+    MskWaitKind gate; /* that has answered */
     MskGatePosition position;
     char *reason;      /* (owned) for operators; NULL for an open gate with nothing to tell */
     MskWallTime until; /* when it opens by itself; 0: not known */
@@ -54,30 +57,13 @@ typedef struct {
 void msk_gate_answer_clear(MskGateAnswer *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskGateAnswer, msk_gate_answer_clear)
 
-typedef struct {
-    const char *name; /* stored, and a label of metrics */
-    MskGateAnswer (*check)(const MskGateFacts *facts);
-    int64_t life_poll_us; /* how often signs of life are read while it is closed */
-    bool gives_up;        /* after [host_failure] hold_timeout */
-    bool keeps_place;     /* a host that it holds keeps its place in line at the rate gate */
-    const char *advice;   /* for the operator */
-    MskRemedyKind remedy; /* that follows the advice */
-} MskGate;
+/** msk_ask_gates: Returns: the answer of the first gate that is not open, or an open one.
+ *  @opened: (nullable) (element-type MskGateAnswer) gets the answers before it that have a reason.
+ */
+MskGateAnswer msk_ask_gates(const MskGateFacts *facts, GArray *opened);
 
-/* In the order in which they are asked. */
-extern const MskGate msk_gates[];
-extern const size_t msk_n_gates;
-
-/* It holds the moves of a host that has passed the table, so move/evacuation.c checks it. */
-extern const MskGate msk_scheduler_gate;
-
-/** msk_gate_find: @name: (nullable) Returns: (nullable) */
-const MskGate *msk_gate_find(const char *name);
-
-/** msk_gate_command: Returns: (transfer full) (nullable) ready for a shell. */
-char *msk_gate_command(const MskGate *self, const char *host);
-/** msk_gate_remedy: Returns: (transfer full) its advice and command. */
-char *msk_gate_remedy(const MskGate *self, const char *host);
+/** msk_is_held_by_storm: asks that gate alone. It needs only settings, view and proof. */
+bool msk_is_held_by_storm(const MskGateFacts *facts);
 
 /** msk_resume_command: Returns: (transfer full) the command that ends this pause. */
 char *msk_resume_command(const MskPause *pause);

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/task.h"
-#include "engine/host/gates.h"
 #include "engine/host/liveness.h"
 #include "engine/host/storage_step.h"
+#include "engine/host/wait.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/pauses.h"
 
@@ -95,7 +95,7 @@ list_failures(MskHostTable *self)
     g_array_set_size(self->failures, 0);
     for (unsigned i = 0; i < self->overview.troubled->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->overview.troubled, i);
-        const MskGate *gate = msk_gate_find(status->waits_for);
+        const MskWaitType *gate = msk_host_gate(status);
         bool awaits_boot = msk_host_record_awaits_boot(status);
         Failure failure = {
             .host_uuid = status->host->uuid,

@@ -39,6 +39,8 @@ typedef struct {
     /* It has missed no heartbeat from before the first moment until after the second; or 0. */
     int64_t unbroken_since_us;
     int64_t unbroken_until_us;
+    /* That host had a break in its heartbeats, which began when those of this one stopped. */
+    bool has_stopped_with_peers;
     bool is_forced_down; /* in Nova, which then takes it for dead whatever it reports */
     bool is_disabled;    /* in Nova */
     bool is_undecided;   /* what ended its last silence may be a sign; that shows within 20 s */

@@ -67,6 +67,7 @@ msk_liveness_add_sign(MskHostRecord *record, MskSign source, MskRecordTime at)
         }
         evidence->absence = MSK_ABSENCE_NONE;
         evidence->is_unreported = false;
+        evidence->isolated_at = (MskRecordTime){0};
         record->storage.is_cause = false;
         record->wish.fence = MSK_FENCE_BY_RULES;
     }
@@ -137,7 +138,8 @@ go_missing(MskHostRecord *record, MskAbsence kind, MskRecordTime at)
         record->wish.is_cancelled = false;
         record->wish.fence = MSK_FENCE_BY_RULES;
         record->power.had_power = record->power.is_overruled = false;
-        record->power.started_at = (MskRecordTime){0};
+        record->power.started_at = evidence->isolated_at = (MskRecordTime){0};
+        record->power.unanswered_since = record->power.reached_at = (MskRecordTime){0};
         g_clear_pointer(&record->power.lost_with, g_free);
 
         record->power.missed_at = at;
@@ -210,6 +212,10 @@ msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof)
         evidence->proof_at = at;
         evidence->is_unreported = evidence->is_unreported && proof->kind != MSK_PROOF_CONFIRMED;
         go_missing(record, MSK_ABSENCE_FAILED, at);
+        evidence->isolated_at = (MskRecordTime){0};
+        if (proof->kind == MSK_PROOF_POWERED_OFF) {
+            record->power.unanswered_since = (MskRecordTime){0};
+        }
         /* The instances that the blocklist did not cover have waited for this. */
         if (proof->kind != MSK_PROOF_CUT_OFF && record->storage.cut_off != NULL) {
             g_clear_pointer(&record->storage.cut_off, g_free);
@@ -317,6 +323,11 @@ msk_liveness_add_power(MskHostRecord *record, MskRecordTime now)
 {
     MskProof proof = msk_host_proof(record);
 
+    if (record->power.unanswered_since.us != 0 && record->power.reached_at.us == 0 &&
+        msk_age_us(record->power.unanswered_since, now) >= MSK_BMC_OUTAGE_US) {
+        record->power.reached_at = now;
+    }
+    record->power.unanswered_since = (MskRecordTime){0};
     record->power.had_power = true;
     if (msk_proof_stays_off(&proof)) {
         msk_host_record_forget_proof(record);
@@ -325,6 +336,43 @@ msk_liveness_add_power(MskHostRecord *record, MskRecordTime now)
         }
     }
 }
+
+/* ---- the storage heartbeat --------------------------------------------------------------- */
+
+bool
+msk_liveness_heeds_beat(const MskHostRecord *record)
+{
+    return record->evidence.proof_kind == NULL && !record->storage.is_cause &&
+           record->storage.cut_off == NULL && record->state != MSK_HOST_DOWN &&
+           !record->wish.maintenance && !msk_host_record_awaits_boot(record);
+}
+
+/* A storage network can fail for a moment, and what has been isolated so far has done no harm. So
+ * neither a short stop nor a heartbeat that cannot be read ends the isolation. */
+bool
+msk_liveness_add_beat(MskHostRecord *record, MskBeat beat, MskRecordTime now)
+{
+    MskRecordTime *isolated_at = &record->evidence.isolated_at;
+    bool has_ended = beat.verdict == MSK_BEAT_ADVANCES_IN_VAIN ||
+                     (beat.verdict == MSK_BEAT_STOPPED && beat.stopped_us >= MSK_RECONNECT_US);
+
+    if (msk_host_is_alive(record) || !msk_liveness_heeds_beat(record) ||
+        (isolated_at->us == 0 ? beat.verdict != MSK_BEAT_ADVANCES : !has_ended)) {
+        return false;
+    }
+    *isolated_at = has_ended ? (MskRecordTime){0} : now;
+    return true;
+}
+
+MskRecordTime
+msk_isolation_end(const MskHostRecord *record, const MskHostSettings *settings)
+{
+    return settings->isolation_timeout_us > 0 && record->evidence.isolated_at.us != 0
+               ? msk_time_add(record->evidence.isolated_at, settings->isolation_timeout_us)
+               : (MskRecordTime){0};
+}
+
+/* ---- hosts that nobody reports ----------------------------------------------------------- */
 
 /* Where a report stands, add_silence() below has the rules. */
 bool
@@ -396,6 +444,12 @@ msk_life_check_last_heard(const MskLifeCheck *check)
                : (MskRecordTime){0};
 }
 
+MskRecordTime
+msk_life_check_known_since(const MskLifeCheck *check)
+{
+    return msk_time_add(check->now, check->watched_since.mono_us - check->read_at.mono_us);
+}
+
 bool
 msk_liveness_date_loss(MskHostRecord *record, const MskLifeCheck *check)
 {
@@ -441,6 +495,16 @@ add_answer(MskHostRecord *record, const MskLifeCheck *check)
     return is_service_back || is_news;
 }
 
+/* A libvirt daemon can restart, or hang by itself. */
+static bool
+has_libvirt_stayed_silent(const MskLifeCheck *check)
+{
+    return !check->has_heartbeats && check->life.peers_since_us != 0 &&
+           check->life.checked_us - check->life.silent_since_us >= MSK_NOVA_DOWN_US &&
+           check->contact.seen_at.us != 0 &&
+           msk_age_us(check->contact.seen_at, check->now) >= MSK_NOVA_DOWN_US;
+}
+
 static bool
 add_silence(MskHostRecord *record, const MskLifeCheck *check)
 {
@@ -466,12 +530,17 @@ add_silence(MskHostRecord *record, const MskLifeCheck *check)
         go_missing(record, MSK_ABSENCE_SILENT, check->now);
         record->attempts.next = (MskRecordTime){0}; /* whatever ended the earlier ones */
     }
-    /* Its cluster and Nova agree. After a long time the monitor's notification of its return may
-     * have been lost, so the report no longer justifies a fencing. */
-    if (evidence->absence == MSK_ABSENCE_SILENT && is_dead &&
+    /* The notification of its return may have been lost, so an old report justifies a fencing only
+     * while a host monitor says that the host is still outside. */
+    bool is_outside =
+        check->contact.is_in_corosync &&
+        (check->contact.cluster == MSK_CLUSTER_LOST || check->contact.cluster == MSK_CLUSTER_LEFT);
+    bool is_recent = msk_age_us(evidence->reported_at, evidence->missing_since) <
+                     check->settings->hold_timeout_us;
+
+    if (evidence->absence == MSK_ABSENCE_SILENT &&
         evidence->standing_report == MSK_ABSENCE_FAILED &&
-        msk_age_us(evidence->reported_at, evidence->missing_since) <
-            check->settings->hold_timeout_us) {
+        (is_dead ? is_recent || is_outside : is_outside && has_libvirt_stayed_silent(check))) {
         evidence->absence = MSK_ABSENCE_FAILED;
     }
     return evidence->absence != before;
@@ -507,6 +576,21 @@ add_refutation(MskHostRecord *record, const MskLifeCheck *check)
     return false;
 }
 
+/* Corosync only says that the host has left its cluster, as at each update of its package. Consul
+ * or a script can mean that the host has lost another network. The report is dated by the clock of
+ * a monitor, so the check-in has to be later than this engine's knowledge of it. */
+static bool
+has_only_left_corosync(const MskHostRecord *record, const MskLifeCheck *check)
+{
+    const MskHostContact *contact = &check->contact;
+
+    return contact->is_in_corosync && !contact->is_shutting_down && !msk_host_is_alive(record) &&
+           msk_is_later(record->evidence.fresh_until, check->now) && !record->storage.is_cause &&
+           record->evidence.proof_kind == NULL && msk_host_state_is_undecided(record->state) &&
+           msk_is_later(contact->seen_at, msk_life_check_known_since(check)) &&
+           msk_is_later(contact->seen_at, host_loss(record));
+}
+
 static bool
 add_signs(MskHostRecord *record, const MskLifeCheck *check)
 {
@@ -514,6 +598,11 @@ add_signs(MskHostRecord *record, const MskLifeCheck *check)
     bool voids_proof =
         evidence->proof_kind != NULL && msk_is_later(check->monitor_at, evidence->proof_at);
 
+    if (has_only_left_corosync(record, check)) {
+        record->evidence.fresh_until = (MskRecordTime){0};
+        msk_liveness_add_sign(record, MSK_SIGN_MONITOR, check->contact.seen_at);
+        return true;
+    }
     if (msk_life_check_has_sign(check)) {
         return add_answer(record, check);
     }
@@ -551,5 +640,6 @@ msk_liveness_add_check(MskHostRecord *record, const MskLifeCheck *check)
     bool has_rejoined = add_membership(record, check);
     bool has_changed = add_signs(record, check);
 
+    has_changed = msk_liveness_add_beat(record, check->beat, check->now) || has_changed;
     return msk_liveness_date_loss(record, check) || has_changed || is_refuted || has_rejoined;
 }

@@ -10,12 +10,14 @@
  *
  * - A host that is shutting down, or is cut off from its cluster only, still has heartbeats and
  *   monitors. So for 30 s after its failure these do not outweigh the report, although they void
- *   every earlier proof. Its boot, its return to the cluster and an engine on it count at once.
+ *   every earlier proof. Its boot, its return to the cluster and an engine on it count at once,
+ *   and so does a check-in after Corosync has lost it, unless that announces a shutdown.
  * - A host that is to be fenced because it has lost its storage has both as well, until it is off.
  * - Silence makes a host missing at once only if no monitor would report it: it is returning, or
  * its cluster has lost it already. For any other host silence.h decides.
  */
 
+#include "engine/host/beat.h"
 #include "engine/host/life.h"
 #include "engine/settings/engine_settings.h"
 #include "fence/proof.h"
@@ -51,6 +53,17 @@ void msk_liveness_request_fence(MskHostRecord *record, MskFenceWish wish);
 /** msk_liveness_add_power: a fence device says that the missing host has power, which voids a proof
  *  that it is off. */
 void msk_liveness_add_power(MskHostRecord *record, MskRecordTime now);
+
+/** msk_liveness_heeds_beat: whether its storage heartbeat could keep the host from being fenced. */
+bool msk_liveness_heeds_beat(const MskHostRecord *record);
+
+/** msk_liveness_add_beat: a host is isolated from the first time that its storage heartbeat is seen
+ *  to advance, until it has stopped for a minute. Returns: whether the record has changed. */
+bool msk_liveness_add_beat(MskHostRecord *record, MskBeat beat, MskRecordTime now);
+
+/** msk_isolation_end: Returns: when [host_failure] isolation_timeout ends the wait of an isolated
+ *  host; 0 if it does not. */
+MskRecordTime msk_isolation_end(const MskHostRecord *record, const MskHostSettings *settings);
 
 /** msk_liveness_heeds_silence: whether silence.h decides on this host at present. */
 bool msk_liveness_heeds_silence(const MskHostRecord *record);
@@ -97,7 +110,11 @@ typedef struct {
     MskHostContact contact;
     MskMonoTime contact_read_at; /* 0: it has yet to be read */
     MskRecordTime monitor_at;    /* a monitor of it has lived then, by a fresh check-in or report */
+    MskBeat beat;
 } MskLifeCheck;
+
+/** msk_life_check_known_since: Returns: watched_since, by the clock of the records. */
+MskRecordTime msk_life_check_known_since(const MskLifeCheck *check);
 
 /** msk_life_check_has_sign: whether the host has certainly lived since its loss, and still may. */
 bool msk_life_check_has_sign(const MskLifeCheck *check);

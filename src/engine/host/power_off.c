@@ -26,10 +26,10 @@ not_before(const MskPowerOffFacts *facts, MskRecordTime end, const char *reason)
     g_autofree char *date = msk_datetime_format_sql(until.wall_us);
 
     return (MskGateAnswer){
-        MSK_GATE_CLOSED,
-        g_strdup_printf("%s. It is powered off at %.19s UTC, unless it is back by then", reason,
-                        date),
-        until};
+        .position = MSK_GATE_CLOSED,
+        .reason = g_strdup_printf("%s. It is powered off at %.19s UTC, unless it is back by then",
+                                  reason, date),
+        .until = until};
 }
 
 static bool
@@ -144,7 +144,7 @@ may_be_hitting(const MskHostRecord *other, const MskHostRecord *host)
 {
     return was_lost_after_switch_began(other, host) && other->power.switch_ended_at.us == 0 &&
            other->attempts.is_claimed &&
-           (other->waits_for == NULL || g_str_equal(other->waits_for, "fencing"));
+           (msk_waits_at(other, MSK_WAIT_NONE) || msk_waits_at(other, MSK_WAIT_PROOF));
 }
 
 const MskHostRecord *
@@ -216,8 +216,37 @@ has_lost_its_power(const MskHostRecord *host)
     return msk_host_proof(host).kind == MSK_PROOF_POWERED_OFF && !host->power.had_power;
 }
 
+/* A firewall rule or a routing fault can reach the hosts one after the other. But a host that is
+ * rebooting, or has been silent for long, says nothing about the network. */
+static bool
+was_silent_at_same_time(const MskHostRecord *host, const MskHostRecord *other, int64_t window_us)
+{
+    const MskHostEvidence *evidence = &other->evidence;
+    bool is_off = evidence->proof_kind != NULL && other->storage.cut_off == NULL;
+
+    return !msk_host_is_alive(other) &&
+           evidence->failed_in_service_at.us == evidence->missing_since.us &&
+           !msk_waits_at(other, MSK_WAIT_SHUTDOWN) &&
+           msk_age_us(other->power.missed_at, host->power.missed_at) <= window_us &&
+           (!is_off ||
+            (other->power.had_power && msk_is_later(evidence->proof_at, host->power.missed_at) &&
+             msk_age_us(other->power.missed_at, host->power.missed_at) >= 0));
+}
+
+void
+msk_add_lost_with(MskHostRecord *host, const char *name)
+{
+    g_autofree char *before = host->power.lost_with;
+    g_auto(GStrv) names = split_names(before);
+
+    host->power.lost_with = has_name(before, name) || g_strv_length(names) >= MAX_LISTED
+                                ? g_steal_pointer(&before)
+                                : g_strjoin("\n", name, before, NULL);
+}
+
 char *
-msk_list_lost_with(const MskHostRecord *host, const GPtrArray *others)
+msk_list_lost_with(const MskHostRecord *host, const GPtrArray *others,
+                   const MskHostSettings *settings)
 {
     g_auto(GStrv) reported = split_names(host->power.lost_with);
     g_autoptr(GPtrArray) names = g_ptr_array_new();
@@ -229,8 +258,9 @@ msk_list_lost_with(const MskHostRecord *host, const GPtrArray *others)
         if (is_same_host(other, host) || has_lost_its_power(other)) {
             g_ptr_array_add(off, other->host->name);
         } else if (other->power.missed_at.us != 0 &&
-                   ABS(msk_age_us(other->power.missed_at, host->power.missed_at)) <=
-                       MSK_SAME_CAUSE_US) {
+                   (ABS(msk_age_us(other->power.missed_at, host->power.missed_at)) <=
+                        MSK_SAME_CAUSE_US ||
+                    was_silent_at_same_time(host, other, settings->storm_window_us))) {
             g_ptr_array_add(names, other->host->name);
         }
     }
@@ -273,7 +303,7 @@ is_it_the_host(const MskPowerOffFacts *facts)
         (!settings->storm_needs_release && !msk_is_later(end, facts->now))) {
         return yes;
     }
-    g_autofree char *lost_with = msk_list_lost_with(host, facts->others);
+    g_autofree char *lost_with = msk_list_lost_with(host, facts->others, settings);
 
     if (lost_with == NULL && !facts->were_all_silent) {
         return yes;
@@ -294,7 +324,96 @@ is_it_the_host(const MskPowerOffFacts *facts)
 }
 
 /*
- * 3. Does it gain anything?
+ * 3. Has it had time to reboot?
+ *
+ * Its cluster reports a host that reboots in good order like any other.
+ */
+
+/* Whether the power-off follows from the host's absence alone, and nobody has asked for it. */
+static bool
+is_first_fencing_by_rules(const MskHostRecord *host)
+{
+    return host->wish.fence == MSK_FENCE_BY_RULES && !host->storage.is_cause &&
+           !was_evacuated_without_proof(host) && !is_repeated_fencing(host);
+}
+
+static MskGateAnswer
+has_it_had_time_to_reboot(const MskPowerOffFacts *facts)
+{
+    const MskHostRecord *host = facts->host;
+    const MskHostContact *contact = facts->contact;
+    MskRecordTime end = msk_time_add(contact->seen_at, facts->settings->absence_wait_us);
+    /* A host that was heard after it had left has only stopped its Corosync. */
+    bool has_left = contact->cluster == MSK_CLUSTER_LEFT && !contact->is_outside_corosync &&
+                    !msk_is_later(host->evidence.alive_at, host->evidence.reported_at);
+
+    if (!is_first_fencing_by_rules(host) || (!contact->is_shutting_down && !has_left) ||
+        !msk_is_later(end, facts->now)) {
+        return yes;
+    }
+    g_autofree char *reason = g_strdup_printf(
+        "host '%s' has announced its shutdown, and may be rebooting", host->host->name);
+
+    return not_before(facts, end, reason);
+}
+
+/*
+ * 4. Has it had time to be heard?
+ *
+ * A host that has only left its cluster checks in at once. And a BMC that answers again may have
+ * come back with the host's own switch, a moment before the host's services have reconnected.
+ */
+
+bool
+msk_spares_unreachable_devices(const MskHostRecord *host)
+{
+    return host->power.unanswered_since.us != 0 && host->wish.fence == MSK_FENCE_BY_RULES &&
+           !host->wish.is_released && !host->storage.is_cause;
+}
+
+static MskGateAnswer
+has_it_had_time_to_be_heard(const MskPowerOffFacts *facts)
+{
+    const MskHostRecord *host = facts->host;
+    const MskHostContact *contact = facts->contact;
+    MskRecordTime reconnected_at = msk_time_add(host->power.reached_at, MSK_RECONNECT_US);
+    /* A monitor that has said long ago that it is outside checks in at its interval. */
+    MskRecordTime due = msk_later_of(
+        msk_time_add(facts->known_since, MSK_SPEAK_UP_US),
+        msk_time_add(contact->seen_at, contact->is_outside_corosync
+                                           ? contact->interval_us + MSK_CHECK_IN_DELAY_US
+                                           : 0));
+
+    if (host->wish.fence != MSK_FENCE_BY_RULES || host->wish.is_released ||
+        host->storage.is_cause) {
+        return yes;
+    }
+    if (is_first_fencing_by_rules(host) && contact->is_in_corosync && contact->seen_at.us != 0 &&
+        !host->evidence.is_unreported && msk_is_later(host->evidence.fresh_until, facts->now) &&
+        msk_is_later(due, facts->now)) {
+        g_autofree char *reason =
+            g_strdup_printf("host '%s' may only have left its cluster", host->host->name);
+
+        return not_before(facts, due, reason);
+    }
+    /* The devices of a silent host have been queried for a while, and may still not have answered.
+     */
+    if (!facts->is_power_read && (host->power.unanswered_since.us != 0 ||
+                                  (host->evidence.is_unreported && !host->power.had_power))) {
+        return (MskGateAnswer){.position = MSK_GATE_NEEDS_POWER};
+    }
+    if (msk_is_later(reconnected_at, facts->now)) {
+        g_autofree char *reason = g_strdup_printf(
+            "the fence device of host '%s' answers again, so the host's network may be back too",
+            host->host->name);
+
+        return not_before(facts, reconnected_at, reason);
+    }
+    return yes;
+}
+
+/*
+ * 5. Does it gain anything?
  *
  * A silent host may be installing firmware, and one that has power again is being repaired. The
  * first fencing of a host that its cluster has reported is not delayed by this question.
@@ -331,28 +450,33 @@ does_it_gain_anything(const MskPowerOffFacts *facts)
                : yes;
 }
 
-const MskGate *
-msk_judge_power_off(const MskPowerOffFacts *facts, MskGateAnswer *ret)
+MskGateAnswer
+msk_judge_power_off(const MskPowerOffFacts *facts)
 {
     static const struct {
-        const char *gate;
+        MskWaitKind gate;
         MskGateAnswer (*ask)(const MskPowerOffFacts *facts);
     } questions[] = {
-        {"device", is_it_its_switch},
-        {"storm", is_it_the_host},
-        {"gain", does_it_gain_anything},
+        {MSK_WAIT_DEVICE, is_it_its_switch},
+        {MSK_WAIT_NETWORK, is_it_the_host},
+        {MSK_WAIT_SHUTDOWN, has_it_had_time_to_reboot},
+        {MSK_WAIT_CHECK_IN, has_it_had_time_to_be_heard},
+        {MSK_WAIT_GAIN, does_it_gain_anything},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(questions); i++) {
-        *ret = questions[i].ask(facts);
-        if (ret->position == MSK_GATE_CLOSED && !facts->is_power_read) {
-            msk_gate_answer_clear(ret);
-            ret->position = MSK_GATE_NEEDS_POWER;
+        MskGateAnswer answer = questions[i].ask(facts);
+
+        answer.gate = questions[i].gate;
+        /* A wait of seconds must not last for as long as a dead BMC takes to fail. */
+        if (answer.position == MSK_GATE_CLOSED && !facts->is_power_read &&
+            !msk_wait_type(answer.gate)->is_routine) {
+            msk_gate_answer_clear(&answer);
+            answer.position = MSK_GATE_NEEDS_POWER;
         }
-        if (ret->position != MSK_GATE_OPEN) {
-            return msk_gate_find(questions[i].gate);
+        if (answer.position != MSK_GATE_OPEN) {
+            return answer;
         }
     }
-    ret->position = MSK_GATE_NEEDS_FENCING;
-    return msk_gate_find("fencing");
+    return (MskGateAnswer){.gate = MSK_WAIT_PROOF, .position = MSK_GATE_NEEDS_FENCING};
 }

@@ -2,10 +2,12 @@
 #pragma once
 
 /*
- * power_off: the three questions that the engine asks before it powers a host off. Pure.
+ * power_off: the questions that the engine asks before it powers a host off. Pure.
  *
  *   Is it this host's switch?         Otherwise the host waits at the gate "device".
  *   Is it the host, or the network?   Otherwise at "storm".
+ *   Has it had time to reboot?        Otherwise at "shutdown".
+ *   Has it had time to be heard?      Otherwise at "check_in".
  *   Does it gain anything?            Otherwise at "gain".
  *
  * They only delay or prevent a power-off, and never stand in for proof. A host whose device says
@@ -14,6 +16,7 @@
 
 #include "engine/host/gates.h"
 #include "fence/fence_plan.h"
+#include "store/records/monitors.h"
 
 /* What the planner expects for the instances that should run on the host. */
 typedef enum {
@@ -30,20 +33,26 @@ typedef struct {
     MskRecordTime now;
     const GPtrArray *others;     /* (element-type MskHostRecord) see msk_host_table_list_lost() */
     const MskFencePlan *devices; /* (nullable) NULL if they cannot be read */
-    bool were_all_silent;        /* see msk_were_all_silent() */
-    bool is_power_read;          /* its devices were queried, and have not said "off" */
-    bool has_power;              /* they have said "on" */
+    const MskHostContact *contact;
+    MskRecordTime known_since; /* when this engine learnt of its failure */
+    bool were_all_silent;      /* see msk_were_all_silent() */
+    bool is_power_read;        /* its devices were queried, and have not said "off" */
+    bool has_power;            /* they have said "on" */
     MskGain gain;
 } MskPowerOffFacts;
 
 /**
  * msk_judge_power_off:
- * @ret: (out) NEEDS_FENCING if the host may be powered off now, and CLOSED with the reason if not.
- *   NEEDS_POWER and NEEDS_GAIN ask the caller for that fact.
  *
- * Returns: the gate that has answered.
+ * Returns: NEEDS_FENCING if the host may be powered off now, and CLOSED with the reason if not.
+ *   NEEDS_POWER and NEEDS_GAIN ask the caller for that fact.
  */
-const MskGate *msk_judge_power_off(const MskPowerOffFacts *facts, MskGateAnswer *ret);
+MskGateAnswer msk_judge_power_off(const MskPowerOffFacts *facts);
+
+/** msk_spares_unreachable_devices: whether the host's power devices get no request to switch,
+ *  because they did not answer their last query. One that came back during that request would power
+ *  the host off in the moment in which its network returns. */
+bool msk_spares_unreachable_devices(const MskHostRecord *host);
 
 /** msk_is_unidentified_switch: whether @device cuts the power of a machine that may be another. */
 bool msk_is_unidentified_switch(const MskFenceDevice *device);
@@ -65,4 +74,8 @@ char *msk_explain_suspicion(const GPtrArray *hosts, const MskFencePlan *devices)
 
 /** msk_list_lost_with: Returns: (transfer full) (nullable) the hosts that were lost together with
  *  @host and are not known to have lost their power, a name on each line. */
-char *msk_list_lost_with(const MskHostRecord *host, const GPtrArray *others);
+char *msk_list_lost_with(const MskHostRecord *host, const GPtrArray *others,
+                         const MskHostSettings *settings);
+
+/** msk_add_lost_with: adds @name to power.lost_with, unless that has it or is full. */
+void msk_add_lost_with(MskHostRecord *host, const char *name);

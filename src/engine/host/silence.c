@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/silence.h"
 
+#include "engine/host/wait.h"
 #include "engine/settings/time_limits.h"
 
 bool
@@ -8,6 +9,17 @@ msk_life_is_quiet(const MskLife *life)
 {
     return life->verdict != MSK_LIFE_UNREACHABLE && life->verdict != MSK_LIFE_NO_SERVICE &&
            life->checked_us - life->silent_since_us >= MSK_NOVA_HEARTBEAT_US;
+}
+
+bool
+msk_life_is_overdue(const MskLife *life)
+{
+    bool has_missed_one = life->interval_us != 0 && life->checked_us - life->silent_since_us >=
+                                                        life->interval_us + MSK_SILENCE_POLL_US;
+
+    return msk_life_is_quiet(life) ||
+           (life->verdict != MSK_LIFE_UNREACHABLE && life->verdict != MSK_LIFE_NO_SERVICE &&
+            (has_missed_one || life->signs == MSK_SIGNS_STOPPED));
 }
 
 bool
@@ -57,6 +69,11 @@ have_stopped_together(const MskLifeCheck *check)
     if (life->stamp_age_us > 0 &&
         (earliest_us == 0 || latest_us - earliest_us > MSK_TOGETHER_US / 2)) {
         earliest_us = latest_us = life->checked_us - life->stamp_age_us;
+    }
+    /* RabbitMQ has hidden the heartbeats of all hosts, and this one may have sent them until then.
+     */
+    if (life->has_stopped_with_peers && earliest_us != 0) {
+        earliest_us = MAX(earliest_us, MIN(check_in_us, life->peers_since_us));
     }
     /* A shutdown stops nova-compute first, and the instance monitor after the last guest. */
     return expects_check_in(&check->contact) && earliest_us != 0 &&
@@ -121,7 +138,9 @@ explain_silence(const MskHostRecord *record, const MskLifeCheck *check)
     if (silence_us < MSK_NOVA_HEARTBEAT_US) {
         return "no other host has been heard for long enough, so the control plane may be at fault";
     }
-    if (contact->cluster == MSK_CLUSTER_MEMBER) {
+    /* A remote node of Pacemaker stays a member for a minute after its death. */
+    if (contact->cluster == MSK_CLUSTER_MEMBER &&
+        MIN(silence_us, check_in_silence_us(contact)) < MSK_NOVA_HEARTBEAT_US + MSK_REPORT_DUE_US) {
         return "its cluster still sees it";
     }
     /* Just after a power cut of the site, the check-ins of other hosts are not overdue yet. */
@@ -161,13 +180,21 @@ explain_silence(const MskHostRecord *record, const MskLifeCheck *check)
     return NULL;
 }
 
-/* Returns: (static) (nullable) why a host that is missing is not fenced. */
+/* Returns: (static) (nullable) why no length of silence would have the missing host fenced. */
 static const char *
-object_to_fencing(const MskHostRecord *record, const MskLifeCheck *check)
+refuse_fencing(const MskHostRecord *record, const MskLifeCheck *check)
 {
-    int64_t silence_us = backend_silence_us(&check->life);
+    bool may_be_blocked =
+        record->power.unanswered_since.us != 0 &&
+        (msk_beat_allows_blocklist(check->beat) || msk_beat_awaits_blocklist(check->beat));
 
-    if (!check->settings->fences_silent_hosts) {
+    if (check->contact.cluster == MSK_CLUSTER_MEMBER) {
+        return "its cluster still sees it";
+    }
+    if (record->evidence.isolated_at.us != 0 && check->settings->isolation_timeout_us == 0) {
+        return "its storage heartbeat advances";
+    }
+    if (!check->settings->fences_silent_hosts && !may_be_blocked) {
         return "[host_failure] fence_silent_hosts is not set";
     }
     if (!expects_check_in(&check->contact)) {
@@ -182,17 +209,76 @@ object_to_fencing(const MskHostRecord *record, const MskLifeCheck *check)
         return "Nova hears no other host of its failover segment. Until it does, only an operator "
                "can have it fenced";
     }
-    if (!is_down_for_backend(check, silence_us) ||
-        MIN(silence_us, check_in_silence_us(&check->contact)) < MSK_NOVA_DOWN_US) {
-        return "it is fenced after a minute of silence in which other hosts are heard";
-    }
-    /* Hosts that lose their network together are found one by one, and the storm gate has to know
-     * all of them before the first is fenced. */
-    if (msk_host_is_alive(record) ||
-        msk_age_us(record->evidence.missing_since, check->now) < MSK_NOVA_HEARTBEAT_US) {
-        return "it is fenced once it is known how many hosts are silent";
-    }
     return NULL;
+}
+
+/* Nova's time stamp has to follow the heartbeats, or its silence would mean nothing before
+ * service_down_time. The interval is known only to within one poll. Returns: 0 if it does not. */
+static int64_t
+silence_with_third_signal_us(const MskLifeCheck *check)
+{
+    if (!check->has_heartbeats) {
+        return MSK_THREE_SIGNALS_US;
+    }
+    return check->life.interval_us != 0
+               ? MAX(MSK_THREE_SIGNALS_US, 2 * (check->life.interval_us + MSK_SILENCE_POLL_US))
+               : 0;
+}
+
+static MskSilence
+not_before(const MskLifeCheck *check, int64_t lacking_us, const char *reason)
+{
+    return (MskSilence){MSK_SILENCE_MISSING, reason, msk_time_add(check->now, lacking_us)};
+}
+
+static MskSilence
+judge_missing(const MskHostRecord *record, const MskLifeCheck *check)
+{
+    const MskBeat *beat = &check->beat;
+    const char *refusal = refuse_fencing(record, check);
+    int64_t backend_us = backend_silence_us(&check->life);
+    int64_t silence_us = MIN(backend_us, check_in_silence_us(&check->contact));
+    int64_t short_wait_us = silence_with_third_signal_us(check);
+    int64_t isolation_left_us = msk_age_us(check->now, msk_isolation_end(record, check->settings));
+    int64_t missing_us =
+        msk_host_is_alive(record) ? 0 : msk_age_us(record->evidence.missing_since, check->now);
+
+    if (refusal != NULL) {
+        return (MskSilence){.grade = MSK_SILENCE_MISSING, .reason = refusal};
+    }
+    if (isolation_left_us > 0) {
+        return not_before(check, isolation_left_us,
+                          "it is isolated, and [host_failure] isolation_timeout has not passed");
+    }
+    if (beat->verdict != MSK_BEAT_STOPPED || short_wait_us == 0 || silence_us < short_wait_us ||
+        msk_host_is_alive(record)) {
+        if (silence_us < MSK_NOVA_DOWN_US || !is_down_for_backend(check, backend_us)) {
+            int64_t wait_us = beat->verdict == MSK_BEAT_STOPPED && short_wait_us != 0
+                                  ? MIN(short_wait_us, MSK_NOVA_DOWN_US)
+                                  : MSK_NOVA_DOWN_US;
+
+            return not_before(check, wait_us - silence_us,
+                              wait_us < MSK_NOVA_DOWN_US
+                                  ? "its storage heartbeat has stopped, and it is fenced when its "
+                                    "other signals have been missing for long enough"
+                                  : "it is fenced after a minute of silence in which other hosts "
+                                    "are heard");
+        }
+        /* Hosts that lose their network together are found one by one, and the storm gate has to
+         * know all of them before the first is fenced. */
+        if (missing_us < MSK_NOVA_HEARTBEAT_US) {
+            return not_before(check, MSK_NOVA_HEARTBEAT_US - missing_us,
+                              "it is fenced once it is known how many hosts are silent");
+        }
+    }
+    if (check->settings->fences_silent_hosts) {
+        return (MskSilence){MSK_SILENCE_FENCEABLE, NULL, check->now};
+    }
+    return msk_beat_allows_blocklist(*beat)
+               ? (MskSilence){MSK_SILENCE_BLOCKABLE, "[host_failure] fence_silent_hosts is not set",
+                              check->now}
+               : not_before(check, MSK_BEAT_BLOCK_US - beat->stopped_us,
+                            "its storage heartbeat has not stopped for long enough");
 }
 
 MskSilence
@@ -200,9 +286,75 @@ msk_judge_silence(const MskHostRecord *record, const MskLifeCheck *check)
 {
     const char *reason = explain_silence(record, check);
 
-    if (reason != NULL) {
-        return (MskSilence){MSK_SILENCE_NONE, reason};
+    return reason != NULL ? (MskSilence){.grade = MSK_SILENCE_NONE, .reason = reason}
+                          : judge_missing(record, check);
+}
+
+/* ---- what such a host waits for ---------------------------------------------------------- */
+
+/* The time is promised only if something can carry the fencing out: a device that has answered,
+ * which for such a host is a verified one, or the blocklist. */
+static MskRecordTime
+promised_time(const MskHostRecord *record, const MskLifeCheck *check, MskRecordTime due)
+{
+    MskRecordTime blocked_at = msk_time_add(check->now, MSK_BEAT_BLOCK_US - check->beat.stopped_us);
+
+    if (due.us == 0 || (record->power.had_power && record->power.unanswered_since.us == 0)) {
+        return due;
     }
-    reason = object_to_fencing(record, check);
-    return (MskSilence){reason != NULL ? MSK_SILENCE_MISSING : MSK_SILENCE_FENCEABLE, reason};
+    return msk_beat_awaits_blocklist(check->beat)   ? msk_later_of(due, blocked_at)
+           : msk_beat_allows_blocklist(check->beat) ? due
+                                                    : (MskRecordTime){0};
+}
+
+bool
+msk_note_silent_wait(MskHostRecord *record, const MskLifeCheck *check)
+{
+    const MskHostEvidence *evidence = &record->evidence;
+    MskWaitKind was = msk_stored_wait(record);
+
+    if (!msk_host_state_is_undecided(record->state) || msk_host_is_alive(record) ||
+        evidence->absence == MSK_ABSENCE_FAILED || record->wish.maintenance ||
+        record->attempts.is_claimed || was == MSK_WAIT_DEVICE) {
+        return false;
+    }
+    const char *name = record->host->name;
+    MskSilence silence =
+        evidence->is_unreported ? msk_judge_silence(record, check) : (MskSilence){0};
+    MskRecordTime due = promised_time(record, check, silence.due);
+    MskWallTime until = msk_to_wall(due, record->ahead_us);
+    MskWaitKind kind = MSK_WAIT_PROOF;
+    g_autofree char *reason = NULL;
+
+    if (evidence->isolated_at.us != 0) {
+        kind = MSK_WAIT_ISOLATED;
+        reason = msk_describe_isolation(record);
+    } else if (evidence->is_unreported && check->contact.cluster == MSK_CLUSTER_MEMBER) {
+        kind = MSK_WAIT_ISOLATED;
+        reason = g_strdup_printf("the heartbeats and check-ins of host '%s' have stopped, but its "
+                                 "cluster still sees it, so its instances are probably running",
+                                 name);
+    } else if (check->beat.verdict == MSK_BEAT_PENDING) {
+        kind = MSK_WAIT_ISOLATION_CHECK;
+        reason = g_strdup_printf("the storage heartbeat of host '%s' is being read", name);
+        until = (MskWallTime){0};
+    } else if (evidence->is_unreported && record->power.had_power &&
+               record->power.unanswered_since.us == 0) {
+        reason = g_strdup_printf("host '%s' is silent, but has power. %s%s", name,
+                                 silence.reason != NULL ? "It is not fenced now: "
+                                                        : "It is to be fenced",
+                                 silence.reason != NULL ? silence.reason : "");
+    } else if (was == MSK_WAIT_PROOF || was == MSK_WAIT_NONE) {
+        kind = was;
+        reason = g_strdup(record->wait_reason); /* the query of its devices has stored it */
+    } else {
+        reason = g_strdup_printf("host '%s' is missing, and nothing says whether it is off", name);
+    }
+    /* Each engine, and each check, arrives at a slightly different time. */
+    if (kind == was && g_strcmp0(reason, record->wait_reason) == 0 &&
+        ABS(until.wall_us - record->wait_until.wall_us) <= 2 * MSK_SILENCE_POLL_US) {
+        return false;
+    }
+    msk_host_set_wait(record, kind, reason, until);
+    return true;
 }

@@ -131,14 +131,8 @@ world_init(World *self, unsigned flags, MskProofKind proof)
 static const char *
 ask(const World *self, MskGateAnswer *ret)
 {
-    for (size_t i = 0; i < msk_n_gates; i++) {
-        *ret = msk_gates[i].check(&self->facts);
-        if (ret->position != MSK_GATE_OPEN) {
-            return msk_gates[i].name;
-        }
-        msk_gate_answer_clear(ret);
-    }
-    return NULL;
+    *ret = msk_ask_gates(&self->facts, NULL);
+    return msk_wait_type(ret->gate)->name;
 }
 
 #define PASSES                   NULL, MSK_GATE_OPEN, NULL, 0
@@ -241,10 +235,12 @@ test_which_gate_holds(void)
         g_assert_cmpint(answer.until.wall_us, ==, cases[i].until_us);
         if (cases[i].position == MSK_GATE_CLOSED) {
             g_assert_true(answer.reason != NULL && strstr(answer.reason, cases[i].reason) != NULL);
-            closed |= 1U << (msk_gate_find(gate) - msk_gates);
+            closed |= 1U << answer.gate;
         }
     }
-    g_assert_cmpuint(closed, ==, (1U << msk_n_gates) - 1); /* a new gate needs a case */
+    /* A new gate needs a case. Those of the storage heartbeat have a test of their own. */
+    closed |= 1U << MSK_WAIT_NONE | 1U << MSK_WAIT_ISOLATED | 1U << MSK_WAIT_ISOLATION_CHECK;
+    g_assert_cmphex(closed, ==, (1U << MSK_WAIT_DEVICE) - 1);
 }
 
 /* Whatever else is the case. */
@@ -280,18 +276,15 @@ test_nothing_passes_without_evidence(void)
 static void
 test_every_gate_has_a_remedy(void)
 {
-    for (size_t i = 0; i < msk_n_gates; i++) {
-        const MskGate *gate = &msk_gates[i];
-        g_autofree char *remedy = msk_gate_remedy(gate, "h1");
+    for (unsigned kind = MSK_WAIT_PAUSED; kind <= MSK_WAIT_SCHEDULER; kind++) {
+        const MskWaitType *gate = msk_wait_type((MskWaitKind) kind);
+        g_autofree char *remedy = msk_gate_remedy((MskWaitKind) kind, "h1");
 
-        g_assert_true(msk_gate_find(gate->name) == gate);
         g_assert_cmpuint(strlen(gate->name), <=, 16); /* the column waits_for */
         g_assert_cmpint(gate->life_poll_us, >, 0);
         g_assert_true(g_str_has_prefix(remedy, gate->advice));
         g_assert_null(strstr(remedy, "HOST"));
     }
-    g_assert_null(msk_gate_find(NULL));
-    g_assert_null(msk_gate_find("return"));
 }
 
 static void
@@ -300,7 +293,7 @@ test_a_host_s_name_is_one_word_of_a_command(void)
     static const char *const names[] = {"compute-1.example", "HOST", "a b", "o'neil; $(id)"};
 
     for (size_t i = 0; i < G_N_ELEMENTS(names); i++) {
-        g_autofree char *command = msk_gate_command(msk_gate_find("fencing"), names[i]);
+        g_autofree char *command = msk_gate_command(MSK_WAIT_PROOF, names[i]);
         g_auto(GStrv) words = NULL;
 
         g_assert_true(g_shell_parse_argv(command, NULL, &words, NULL));

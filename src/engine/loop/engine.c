@@ -3,9 +3,11 @@
 
 #include "base/error.h"
 #include "engine/core/answer_log.h"
+#include "engine/core/beat_table.h"
 #include "engine/core/engine_metrics.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/records.h"
+#include "engine/failure/beat_watch.h"
 #include "engine/failure/device_watch.h"
 #include "engine/failure/observer_watch.h"
 #include "engine/failure/outliving_watch.h"
@@ -585,6 +587,7 @@ find_work(MskEngine *self)
                                           claim_errors,       count_queue};
     bool has_claimed = false;
 
+    msk_watch_beats(&self->context, self->jobs); /* a power-off waits for it */
     if (!release_strays(self) || !claim_new(self, &has_claimed)) {
         return;
     }
@@ -724,6 +727,7 @@ msk_engine_new(const char *host, const char *locks_dir, const MskConfig *config,
         .events = events,
         .hosts = msk_host_table_new(store),
         .plans = msk_plan_cache_new(),
+        .beats = msk_beat_table_new(),
         .answers = msk_answer_log_new(),
         .outages = msk_outage_log_new(),
         .wake = wake,
@@ -757,6 +761,7 @@ msk_engine_free(MskEngine *self)
     msk_backends_close(&self->context);
     msk_host_table_free(self->context.hosts);
     msk_plan_cache_free(self->context.plans);
+    msk_beat_table_free(self->context.beats);
     msk_answer_log_free(self->context.answers);
     msk_outage_log_free(self->context.outages);
     msk_compute_free(self->context.compute);

@@ -73,7 +73,7 @@ apply_update(MskRecordChange *change, void *data)
         return false;
     }
     if (update->input == MSK_N_HOST_INPUTS) {
-        msk_host_record_wait(record, MSK_WAITS_FOR_RETURN, update->text, update->until);
+        msk_host_set_wait(record, MSK_WAIT_RETURN, update->text, update->until);
         return true;
     }
     if (update->moves_back) {
@@ -372,8 +372,9 @@ can_be_cut_off(const MskRecoveryContext *context, const MskHost *host)
 }
 
 typedef struct {
-    const char *gate;
+    MskWaitKind kind;
     const char *reason;
+    const MskLifeCheck *check;
 } Wait;
 
 static bool
@@ -386,7 +387,8 @@ store_wait(MskRecordChange *change, void *data)
         record->attempts.is_claimed) {
         return false;
     }
-    msk_host_record_wait(record, wait->gate, wait->reason, (MskWallTime){0});
+    msk_host_set_wait(record, wait->kind, wait->reason, (MskWallTime){0});
+    (void) msk_note_silent_wait(record, wait->check); /* it knows the rest */
     return true;
 }
 
@@ -424,26 +426,26 @@ weigh_power_of_silent(const MskJob *job, MskFencePower power, const char *said, 
     if (power == MSK_FENCE_POWER_OFF) {
         return MSK_STORE_DONE;
     }
-    const char *objection = msk_judge_silence(view.status, &check).reason;
-    g_autofree char *reason =
-        power == MSK_FENCE_POWER_ON
-            ? g_strdup_printf("host '%s' is silent, but has power. %s%s", record->host->name,
-                              objection != NULL ? "It is not fenced now: " : "It is to be fenced",
-                              objection != NULL ? objection : "")
-            : g_strdup_printf("host '%s' is silent, and nothing says whether it is off: %s",
-                              record->host->name, said);
     g_autofree char *suspicion = find_suspicion(job->context, record->host);
-    Wait wait = suspicion != NULL ? (Wait){"device", suspicion} : (Wait){"fencing", reason};
+    g_autofree char *no_answer = g_strdup_printf(
+        "host '%s' is silent, and nothing says whether it is off: %s", record->host->name, said);
+    Wait wait = {suspicion != NULL ? MSK_WAIT_DEVICE : MSK_WAIT_PROOF,
+                 suspicion != NULL ? suspicion : no_answer, &check};
+    g_autofree char *stored = g_strdup(view.status->wait_reason);
 
-    if (g_strcmp0(view.status->wait_reason, wait.reason) == 0) {
+    if (!store_wait(&(MskRecordChange){.host = view.status}, &wait)) {
+        return MSK_STORE_IN_USE;
+    }
+    if (g_strcmp0(view.status->wait_reason, record->wait_reason) != 0) {
+        log_warning("The recovery of host %s waits: %s", record->host->name,
+                    view.status->wait_reason);
+    }
+    if (g_strcmp0(view.status->wait_reason, stored) == 0) {
         return MSK_STORE_IN_USE;
     }
     result = msk_records_change(job->context, &job->lease,
                                 &(MskRecordScope){.host_uuid = record->host->uuid}, store_wait,
                                 &wait, NULL, error);
-    if (result == MSK_STORE_DONE) {
-        log_warning("The recovery of host %s waits: %s", record->host->name, wait.reason);
-    }
     return result == MSK_STORE_DONE ? MSK_STORE_IN_USE : result;
 }
 
@@ -455,7 +457,8 @@ query_power(const MskJob *job)
     const MskRecordScope scope = {.host_uuid = record->host->uuid};
     Power power = {.loss = msk_liveness_loss(record)};
     g_autofree char *said = NULL;
-    MskFencePower found = msk_host_query_power(job->context, record, &power.proof, &said);
+    MskMonoTime began = {msk_now_us()};
+    MskFencePower found = msk_host_query_power(job->context, record, -1, &power.proof, &said);
     g_autoptr(MskStorageReport) report = NULL;
     g_autoptr(GError) error = NULL;
     MskStoreResult result = MSK_STORE_DONE;
@@ -463,6 +466,8 @@ query_power(const MskJob *job)
 
     if (found == MSK_FENCE_POWER_ON && !msk_host_is_alive(record)) {
         (void) msk_note_power(job->context, &job->lease, record, NULL); /* or the next query */
+    } else if (found == MSK_FENCE_POWER_UNKNOWN && !msk_host_is_alive(record)) {
+        (void) msk_note_no_answer(job->context, &job->lease, record, began, NULL); /* the same */
     }
     if (record->evidence.is_unreported) {
         result = weigh_power_of_silent(job, found, said, &error);
@@ -584,7 +589,7 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     MskHostAction action = msk_host_next_step(&facts).action;
 
     watch_held_moves(context, jobs, record);
-    msk_watch_suspicion(jobs, overview, record);
+    msk_watch_suspicion(jobs, record);
     if (record->state == MSK_HOST_RETURNING && context->host_backend->note_return != NULL) {
         context->host_backend->note_return(context);
     }

@@ -13,9 +13,6 @@
 #include "store/records/host_states.h"
 #include "store/records/record_change.h"
 
-/* MskHostRecord.waits_for of a host that is being taken back. */
-#define MSK_WAITS_FOR_RETURN "return"
-
 /** msk_watch_host: starts a job for the host if one is due.
  *  Returns: whether its record needs msk_begin_host_attempt() instead. */
 bool msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs,

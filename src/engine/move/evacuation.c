@@ -56,7 +56,7 @@ void
 msk_evacuation_clear(MskEvacuation *self)
 {
     msk_listing_clear(&self->listing);
-    msk_engine_count_gate(self->gate, NULL);
+    msk_engine_count_gate(msk_wait_type(self->gate)->name, NULL);
     g_clear_pointer(&self->rows, g_ptr_array_unref);
     g_clear_pointer(&self->instances, g_ptr_array_unref);
     g_clear_pointer(&self->moves, g_array_unref);
@@ -138,12 +138,6 @@ store_hold(MskRecordChange *change, void *data)
     return true;
 }
 
-static bool
-is_held_for_service(const MskEvacuation *self)
-{
-    return g_strcmp0(self->gate, msk_scheduler_gate.name) == 0;
-}
-
 /* The host is isolated all the same; only its moves wait. */
 static void
 defer_for_service(const MskEvacuation *self, MskRuling *ruling)
@@ -155,10 +149,11 @@ defer_for_service(const MskEvacuation *self, MskRuling *ruling)
         return;
     }
     const char *reason = context->host_backend->find_missing_service(
-        context, is_held_for_service(self) ? msk_scheduler_gate.life_poll_us : MSK_STILL_OFF_US);
+        context, self->gate == MSK_WAIT_SCHEDULER ? msk_wait_type(self->gate)->life_poll_us
+                                                  : MSK_STILL_OFF_US);
 
     if (reason != NULL) {
-        *ruling = (MskRuling){MSK_DEFERRED, reason, msk_scheduler_gate.name};
+        *ruling = (MskRuling){MSK_DEFERRED, reason, MSK_WAIT_SCHEDULER};
     }
 }
 
@@ -171,7 +166,7 @@ defer_for_storage(const MskEvacuation *self, const MskHostView *view, MskRuling 
         !view->status->wish.is_released) {
         *ruling = (MskRuling){MSK_DEFERRED,
                               "a storage of its instances is full, or most hosts have lost it",
-                              "storage"};
+                              MSK_WAIT_STORAGE};
     }
 }
 
@@ -188,22 +183,23 @@ msk_evacuation_holds_for_storage(MskEvacuation *self, const char *uuid)
 static bool
 note_hold(MskEvacuation *self, MskHostView *view, const MskRuling *ruling)
 {
-    const char *gate = ruling->kind == MSK_DEFERRED ? ruling->gate : NULL;
+    MskWaitKind gate = ruling->kind == MSK_DEFERRED ? ruling->gate : MSK_WAIT_NONE;
+    bool is_held = gate != MSK_WAIT_NONE;
     const char *reason = view->pause != NULL ? view->pause : ruling->reason;
 
-    if (g_strcmp0(gate, self->gate) == 0 || view->status == NULL) {
+    if (gate == self->gate || view->status == NULL) {
         return true;
     }
-    msk_engine_count_gate(self->gate, gate);
-    const char *end = is_held_for_service(self)               ? "Nova's services are up again"
-                      : g_strcmp0(self->gate, "storage") == 0 ? "the storage outage has ended"
-                                                              : "the pause has ended";
+    msk_engine_count_gate(msk_wait_type(self->gate)->name, msk_wait_type(gate)->name);
+    const char *end = self->gate == MSK_WAIT_SCHEDULER ? "Nova's services are up again"
+                      : self->gate == MSK_WAIT_STORAGE ? "the storage outage has ended"
+                                                       : "the pause has ended";
 
-    msk_recovery_event(self->recovery, gate != NULL ? MSK_EVENT_GATE_HELD : MSK_EVENT_GATE_OPEN,
-                       MSK_DETAILS("gate", gate != NULL ? gate : self->gate, "reason",
-                                   gate != NULL ? reason : end));
+    msk_recovery_event(self->recovery, is_held ? MSK_EVENT_GATE_HELD : MSK_EVENT_GATE_OPEN,
+                       MSK_DETAILS("gate", msk_wait_type(is_held ? gate : self->gate)->name,
+                                   "reason", is_held ? reason : end));
     self->gate = gate;
-    msk_host_record_wait(view->status, gate, gate != NULL ? reason : NULL, view->paused_until);
+    msk_host_set_wait(view->status, gate, is_held ? reason : NULL, view->paused_until);
     return msk_recovery_change(self->recovery, store_hold, view->status, NULL);
 }
 

@@ -12,6 +12,7 @@
 #include "engine/core/recovery.h"
 #include "engine/core/wishes.h"
 #include "engine/host/host_table.h"
+#include "engine/host/wait.h"
 #include "engine/move/pace.h"
 #include "engine/plan/shared_plan.h"
 #include "store/records/moves.h"
@@ -103,7 +104,7 @@ typedef struct MskEvacuation {
     MskLimit one_checks; /* protects what follows */
     int64_t off_us;      /* when it was last checked */
     bool is_alive;
-    const char *gate; /* (static) (nullable) under which a wish or a missing service holds it */
+    MskWaitKind gate; /* under which a wish or a missing service holds it */
 } MskEvacuation;
 
 void msk_evacuation_init(MskEvacuation *self, MskRecovery *recovery);

@@ -42,6 +42,7 @@ typedef struct {
     int64_t interval_us;     /* the shortest between two reports; 0: not known */
     bool is_steady;          /* its last two reports came without a break */
     int64_t steady_since_us; /* it was seen to report without a break from then on */
+    int64_t break_stamp;     /* its stamp throughout the last break that was seen; 0: none */
     MskBeatRun run;
 } Service;
 
@@ -153,6 +154,7 @@ on_change(Service *self, const MskComputeService *seen, int64_t asked_us)
 
     if (self->seen_us - self->since_us > break_of(self)) {
         self->changes = CHANGES_NONE;
+        self->break_stamp = self->stamp;
     }
     if (is_edited(self, seen) && !has_come_up) {
         /* Between two polls that are far apart, an edit can hide a boot. */
@@ -515,8 +517,8 @@ others_report(const MskHeartbeats *self, const Service *but, int64_t silence_us,
 }
 
 /* See MskLife. */
-static int64_t
-find_peers_since(const MskHeartbeats *self, const Service *but)
+static void
+find_peers(const MskHeartbeats *self, const Service *but, MskLife *life)
 {
     int64_t earliest_us = INT64_MAX;
     GHashTableIter iter;
@@ -530,11 +532,12 @@ find_peers_since(const MskHeartbeats *self, const Service *but)
         if (other != but && other->up && other->seen_us >= self->read_us &&
             other->reported_after_us >= but->since_us &&
             other->seen_us - other->beat_us < MAX(2 * other->interval_us, MSK_NOVA_HEARTBEAT_US) &&
-            takes_same_way(self, but->host, other->host)) {
-            earliest_us = MIN(earliest_us, other->steady_since_us);
+            takes_same_way(self, but->host, other->host) && other->steady_since_us < earliest_us) {
+            life->peers_since_us = earliest_us = other->steady_since_us;
+            life->has_stopped_with_peers =
+                other->break_stamp > 0 && ABS(other->break_stamp - but->stamp) <= MIN_BREAK_US;
         }
     }
-    return earliest_us != INT64_MAX ? earliest_us : 0;
 }
 
 static MskLiveness
@@ -605,7 +608,9 @@ msk_heartbeats_judge(MskHeartbeats *self, const char *host, int64_t silence_us, 
         life.up_at_us = service->up_at_us;
         life.interval_us = service->interval_us;
         life.stamp_age_us = service->stamp > 0 ? self->newest_stamp - service->stamp : 0;
-        life.peers_since_us = is_quiet(service) ? find_peers_since(self, service) : 0;
+        if (is_quiet(service)) {
+            find_peers(self, service, &life);
+        }
         life.unbroken_since_us = service->run.since_us;
         life.unbroken_until_us = service->run.until_us;
         life.is_undecided = service->changes == CHANGES_ONE &&

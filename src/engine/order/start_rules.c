@@ -5,6 +5,7 @@
 #include "engine/core/wishes.h"
 #include "engine/host/holds.h"
 #include "engine/host/liveness.h"
+#include "engine/host/wait.h"
 #include "engine/settings/time_limits.h"
 
 /* ---- a host ------------------------------------------------------------------------------ */
@@ -12,21 +13,20 @@
 static bool
 will_pass_gate(const MskHostRecord *host, MskRecordTime now)
 {
+    MskHostWait wait = msk_host_wait(host, now);
+    int64_t left_us = wait.until.wall_us - msk_to_wall(now, host->ahead_us).wall_us;
+
     /* The record names the first two for a moment after the operator has lifted them, and without
      * a scheduler no host is evacuated. */
-    static const char *const passing[] = {"paused", "armed", "scheduler", MSK_WAITS_FOR_START_ORDER,
-                                          NULL};
-    const char *gate = host->waits_for;
-
-    if (gate == NULL ? host->attempts.is_claimed || host->state == MSK_HOST_EVACUATING
-                     : g_strv_contains(passing, gate)) {
+    if (wait.kind == MSK_WAIT_PAUSED || wait.kind == MSK_WAIT_ARMED ||
+        wait.kind == MSK_WAIT_SCHEDULER) {
         return true;
     }
-    bool may_open = gate == NULL || g_str_equal(gate, "fencing") ||
-                    g_str_equal(gate, "heartbeat") || host->wait_until.wall_us != 0;
-    MskRecordTime since = msk_later_of(host->evidence.missing_since, host->evidence.proof_at);
-
-    return may_open && msk_age_us(since, now) < MSK_PROOF_PATIENCE_US;
+    if (wait.end == MSK_ENDS_AT) {
+        return left_us < MSK_PROOF_PATIENCE_US;
+    }
+    /* A fence device that has failed is tried again, and one failure must not break the order. */
+    return !wait.needs_operator || (wait.may_end_by_itself && !wait.is_overdue);
 }
 
 MskHostCourse

@@ -247,9 +247,13 @@ static const MskOption host_options[] = {
              "and the check-ins of its monitors have both stopped, and its verified fence device "
              "says that it has power. Set it if the hosts have no Corosync. A silent host that is "
              "powered off is recovered in any case."},
+    OWN_SECONDS("isolation_timeout", "0",
+                "How long a missing host keeps its power while its storage heartbeat shows that "
+                "its instances still work. After that it is fenced as if it had no such heartbeat. "
+                "With 0 it keeps its power until an operator has it fenced."),
     OWN_SECONDS("absence_wait", "300",
                 "How long a host that has announced its shutdown may stay silent before the engine "
-                "treats it as missing."),
+                "treats it as missing, or powers it off."),
     OWN_SECONDS("startup_grace", "2700",
                 "How long a host may stay silent after all hosts were silent, as after a power cut "
                 "of the site, before the engine treats it as missing. It counts from the return of "
@@ -641,6 +645,7 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
         .heartbeat_age_us = msk_config_int(config, group, "heartbeat_age") * G_USEC_PER_SEC,
         .hold_timeout_us = msk_config_int(config, group, "hold_timeout") * G_USEC_PER_SEC,
         .fences_silent_hosts = msk_config_bool(config, group, "fence_silent_hosts"),
+        .isolation_timeout_us = msk_config_int(config, group, "isolation_timeout") * G_USEC_PER_SEC,
         .absence_wait_us = msk_config_int(config, group, "absence_wait") * G_USEC_PER_SEC,
         .startup_grace_us = msk_config_int(config, group, "startup_grace") * G_USEC_PER_SEC,
         .storm_window_us = msk_config_int(config, group, "storm_window") * G_USEC_PER_SEC,

@@ -14,6 +14,7 @@ typedef struct {
     int64_t heartbeat_age_us;
     int64_t hold_timeout_us;
     bool fences_silent_hosts;
+    int64_t isolation_timeout_us; /* 0: none */
     int64_t absence_wait_us;
     int64_t startup_grace_us;
     int64_t storm_window_us;

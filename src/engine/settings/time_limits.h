@@ -85,6 +85,25 @@
 /* A host that has waited this long for proof that it is off needs an operator. */
 #define MSK_PROOF_PATIENCE_US MSK_SECONDS(120)
 
+/* A fence device that works has answered its first query after this time. */
+#define MSK_FIRST_ANSWER_US MSK_SECONDS(45)
+/* A host that has only left its cluster checks in within this time. */
+#define MSK_SPEAK_UP_US MSK_SECONDS(3)
+/* A BMC that has not answered for this long may have been cut off, and not just busy. */
+#define MSK_BMC_OUTAGE_US MSK_SECONDS(20)
+/* A host whose network is back is heard within this time, and writes its storage heartbeat again.
+ */
+#define MSK_RECONNECT_US MSK_SECONDS(60)
+
+/* A storage heartbeat that has not changed for this long has stopped: three writes are missing. */
+#define MSK_BEAT_STOPPED_US MSK_SECONDS(6)
+/* The blocklist leaves a host's old guests running, so it waits for longer than a power-off. */
+#define MSK_BEAT_BLOCK_US MSK_SECONDS(20)
+/* Without a verdict after this time, the other rules decide alone. */
+#define MSK_BEAT_PATIENCE_US MSK_SECONDS(15)
+/* With a storage heartbeat that has stopped too, this much silence replaces Nova's verdict. */
+#define MSK_THREE_SIGNALS_US MSK_SECONDS(30)
+
 /* The pause before a failed fencing is repeated doubles between these two, because a BMC locks an
  * account whose password is often wrong. */
 #define MSK_FENCE_AGAIN_US         MSK_SECONDS(5)

@@ -3,6 +3,7 @@
 
 #include "base/task.h"
 #include "config/observer_option.h"
+#include "engine/host/wait.h"
 #include "operate/alerts/incident_message.h"
 #include "operate/alerts/unexplained.h"
 #include "operate/views/view.h"
@@ -40,13 +41,10 @@ struct MskMessenger {
 static const char *
 need_of_host(const MskHostRecord *record)
 {
-    static const char *const holds[] = {"paused", "armed", "storm", NULL};
-
     if (!msk_host_state_is_undecided(record->state)) {
         return msk_host_state_name(record->state);
     }
-    return record->waits_for != NULL && g_strv_contains(holds, record->waits_for) ? "hold"
-                                                                                  : "proof";
+    return msk_wait_type(msk_stored_wait(record))->is_hold ? "hold" : "proof";
 }
 
 static void

@@ -4,13 +4,13 @@
  * steps. */
 
 #include "engine/host/liveness.h"
+#include "engine/host/wait.h"
 #include "engine/settings/time_limits.h"
 #include "operate/incident/incident_private.h"
 #include "store/records/host_devices.h"
 #include "store/records/queued_requests.h"
 
 /* A wait that normally ends by itself needs an operator when it has lasted this long. */
-#define QUERY_US     MSK_SECONDS(45)
 #define BOOT_US      MSK_SECONDS(900)
 #define MOVE_BACK_US (6 * G_TIME_SPAN_HOUR) /* after a return; then the instances may stay away */
 
@@ -21,12 +21,6 @@ typedef struct {
 } Outlook;
 
 /* ---- what the engine will do ------------------------------------------------------------- */
-
-static bool
-waits_at(const MskHostRecord *record, const char *gate)
-{
-    return g_strcmp0(record->waits_for, gate) == 0;
-}
 
 static bool
 has_said(const MskIncidentHostFacts *facts, MskDeviceWord word)
@@ -64,90 +58,6 @@ is_power_off_refused(const MskHostRecord *record, const MskIncidentHostFacts *fa
     return false;
 }
 
-static Outlook
-await_proof(const MskHostRecord *record, const MskIncidentHostFacts *facts, MskRecordTime now)
-{
-    const MskHostEvidence *evidence = &record->evidence;
-    const MskStrandedList *stored = facts->down != NULL ? facts->down->stored : NULL;
-    int64_t age_us = msk_age_us(msk_later_of(evidence->missing_since, evidence->proof_at), now);
-    bool is_late = age_us >= MSK_PROOF_PATIENCE_US;
-    bool is_fenced = record->attempts.is_claimed && record->waits_for == NULL;
-
-    if (evidence->proof_kind != NULL) {
-        return (Outlook){"The engine makes sure that it has stayed off, and then evacuates it.",
-                         .needs_operator = is_late};
-    }
-    if (waits_at(record, "heartbeat")) {
-        return (Outlook){
-            "The engine evacuates it when Nova has missed its heartbeats for long enough.",
-            .needs_operator = is_late};
-    }
-    if (are_devices_silent(facts)) {
-        return (Outlook){"The engine evacuates nothing without proof that the host is off, and no "
-                         "fence device answers.",
-                         .needs_operator = !is_fenced || is_late};
-    }
-    if (is_power_off_refused(record, facts)) {
-        return (Outlook){
-            "Its fence device says \"on\", but does not power it off. The engine keeps "
-            "trying, and evacuates nothing until the host is off.",
-            .needs_operator = !is_fenced || is_late};
-    }
-    if (is_fenced) {
-        return (Outlook){"The engine makes sure that it is off, and then evacuates it.",
-                         .needs_operator = is_late && record->wish.fence == MSK_FENCE_BY_RULES};
-    }
-    if (evidence->absence != MSK_ABSENCE_FAILED && msk_host_had_power(record)) {
-        /* The engine stores its option with the host's list, a few seconds after the failure. */
-        bool may_be_fenced =
-            stored != NULL ? stored->fences_silent_hosts && !is_late : age_us < MSK_SECONDS(10);
-
-        return evidence->is_unreported && may_be_fenced
-                   ? (Outlook){.text = stored != NULL
-                                           ? "The engine powers it off and evacuates it when it "
-                                             "has been silent for about a minute."
-                                           : NULL}
-                   : (Outlook){"The engine does not cut its power by itself. It waits for the host "
-                               "to answer again, or for you.",
-                               .needs_operator = true};
-    }
-    if (record->waits_for == NULL) {
-        return (Outlook){"The engine finds out whether it is off.", .needs_operator = is_late};
-    }
-    /* Before a first fencing, the gate may only be watching for signs of life. The devices of a
-     * silent host are queried without an attempt, and a BMC takes seconds to answer. */
-    bool is_queried = evidence->is_unreported && age_us < QUERY_US;
-    bool is_watched = (record->attempts.is_claimed || is_queried) && facts->answers->len == 0 &&
-                      json_array_size(facts->devices) > 0 && !is_late;
-
-    return (Outlook){"The engine evacuates nothing without proof that the host is off.",
-                     .needs_operator = !is_watched};
-}
-
-/* The gates that wait for something other than proof. */
-static const struct {
-    const char *gate;
-    const char *with_end; /* (nullable) if the wait has an end, and needs nobody until then */
-    const char *text;
-} waits[] = {
-    {"paused", NULL, "The engine does nothing about it until the pause ends."},
-    {"armed", NULL, "The engine does nothing about it while the recovery of hosts is turned off."},
-    {"storm",
-     "Several hosts were lost together, which suggests a network fault. The engine waits, and then "
-     "powers off and evacuates those that are still missing. If the network needs longer, pause "
-     "the recovery.",
-     "Several hosts were lost together, which suggests a network fault. The engine waits for them "
-     "to come back, or for you."},
-    {"storage", NULL, "The engine evacuates it when the storage works again."},
-    {"rate", "Other hosts come first. The engine evacuates it when it has its turn.",
-     "Many other hosts come first. The engine evacuates it when it has its turn."},
-    {"scheduler", NULL, "The engine goes on with the evacuation when Nova's services run again."},
-    {"device", NULL,
-     "The engine powers nothing off, because a fence device may have switched the wrong host."},
-    {"gain", "The engine gives it time to boot, and powers it off again if it stays missing.",
-     "The engine leaves its power on, because cutting it would bring no instance back."},
-};
-
 static bool
 has_start_wait(const MskIncidentHostFacts *facts)
 {
@@ -157,39 +67,6 @@ has_start_wait(const MskIncidentHostFacts *facts)
         }
     }
     return false;
-}
-
-static Outlook
-look_at_failed(const MskHostRecord *record, const MskIncidentHostFacts *facts, MskRecordTime now)
-{
-    const MskAttempts *attempts = &record->attempts;
-
-    if (record->wish.is_cancelled) {
-        return (Outlook){
-            "Its recovery was cancelled, so the engine does nothing until it has booted.",
-            .needs_operator = true};
-    }
-    for (size_t i = 0; i < G_N_ELEMENTS(waits); i++) {
-        bool ends = waits[i].with_end != NULL && record->wait_until.wall_us != 0;
-
-        if (waits_at(record, waits[i].gate)) {
-            return (Outlook){ends ? waits[i].with_end : waits[i].text, record->wait_until, !ends};
-        }
-    }
-    if (!attempts->is_claimed && attempts->n_failed > 0 && attempts->next.us != 0) {
-        return (Outlook){
-            msk_attempts_are_over(attempts)
-                ? "The last attempt has failed, and the engine makes no further one by itself."
-                : "The last attempt has failed. The engine will try again.",
-            msk_to_wall(attempts->next, record->ahead_us), true};
-    }
-    if (msk_host_state_is_undecided(record->state) || waits_at(record, "fencing") ||
-        waits_at(record, "heartbeat")) {
-        return await_proof(record, facts, now);
-    }
-    return (Outlook){.text = has_start_wait(facts)
-                                 ? "The engine is evacuating its instances in their start order."
-                                 : "The engine is evacuating its instances."};
 }
 
 static Outlook
@@ -215,8 +92,13 @@ look_ahead(const MskIncidentHost *self, const MskIncidentHostFacts *facts,
                              : "The engine does nothing while its segment is disabled.",
                          .needs_operator = is_urgent};
     }
-    if (msk_host_state_is_failed(record->state) && record->state != MSK_HOST_DOWN) {
-        return look_at_failed(record, facts, overview->now);
+    MskHostWait wait = msk_host_wait(record, overview->now);
+
+    if (wait.kind == MSK_WAIT_EVACUATION && has_start_wait(facts)) {
+        return (Outlook){.text = "The engine is evacuating its instances in their start order."};
+    }
+    if (wait.kind != MSK_WAIT_NONE) {
+        return (Outlook){wait.outlook, wait.until, wait.needs_operator};
     }
     if (self->state == MSK_RECOVERING && has_start_wait(facts)) {
         return (Outlook){.text = "The engine starts its instances in their start order."};

@@ -68,6 +68,9 @@ typedef struct {
     MskRecordTime missing_since;
     MskRecordTime failed_in_service_at; /* its last failure in service; only these make a storm */
     bool is_in_storm;                   /* it went missing together with too many others */
+    /* Its storage heartbeat was seen to advance then, and has not been seen to stop. 0 otherwise.
+     */
+    MskRecordTime isolated_at;
 
     /* The last word of its cluster. A monitor reports a host only once until it has joined again,
      * so that word stands while other signs of life outweigh it. */
@@ -94,6 +97,8 @@ typedef struct {
     bool had_power;           /* a fence device has said "on" since then, or has switched it off */
     bool is_overruled;        /* an operator has confirmed it off against its device */
     MskRecordTime started_at; /* when it was first found with power after it had been off; or 0 */
+    MskRecordTime unanswered_since; /* no device has told its power since then; 0 once one has */
+    MskRecordTime reached_at;       /* when one first said "on" after such an outage; or 0 */
 
     /* Of the last time that the engine switched a device of it that is not identified. */
     MskRecordTime switch_began_at;
@@ -153,7 +158,7 @@ typedef struct {
     char *notification_uuid; /* (nullable) the receipt of its last recovery */
     char *failure;           /* (nullable) why the last attempt has failed */
 
-    char *waits_for;        /* (nullable) the name of a gate, "start_order" or "return" */
+    char *waits_for;        /* (nullable) a name of engine/host/wait.c */
     char *wait_reason;      /* (nullable) human-readable */
     MskWallTime wait_until; /* when the wait ends by itself */
 } MskHostRecord;

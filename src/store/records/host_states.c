@@ -88,6 +88,7 @@ static const MskFieldColumn columns[] = {
     {"service_failed_at", MSK_FIELD(Row, record.evidence.service_failed_at.us)},
     {"is_unreported", MSK_FIELD(Row, record.evidence.is_unreported)},
     {"refuted_at", MSK_FIELD(Row, record.evidence.refuted_at.us)},
+    {"isolated_at", MSK_FIELD(Row, record.evidence.isolated_at.us)},
     /* Its storage */
     {"storage_lost_at", MSK_FIELD(Row, record.storage.lost_at.us)},
     {"storage_back_at", MSK_FIELD(Row, record.storage.back_at.us)},
@@ -107,6 +108,8 @@ static const MskFieldColumn columns[] = {
     {"had_power", MSK_FIELD(Row, record.power.had_power)},
     {"is_power_overruled", MSK_FIELD(Row, record.power.is_overruled)},
     {"started_at", MSK_FIELD(Row, record.power.started_at.us)},
+    {"unanswered_since", MSK_FIELD(Row, record.power.unanswered_since.us)},
+    {"reached_at", MSK_FIELD(Row, record.power.reached_at.us)},
     {"switch_began_at", MSK_FIELD(Row, record.power.switch_began_at.us)},
     {"switch_ended_at", MSK_FIELD(Row, record.power.switch_ended_at.us)},
     {"victim", MSK_FIELD(Row, record.power.victim), .fit = MSK_DB_AS_PROSE},

@@ -1,0 +1,365 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "engine/host/wait.h"
+
+#include "engine/host/liveness.h"
+#include "engine/settings/time_limits.h"
+#include "store/records/start_queue.h"
+
+#define LOST_TOGETHER "Several hosts were lost together, which suggests a network fault. "
+/* A host that is off already has a row of its own, as no power-off has to be announced for it. */
+#define STORM_GATE                                                                                 \
+    .name = "storm",                                                                               \
+    .outlook = LOST_TOGETHER "The engine waits for them to come back, or for you.",                \
+    .is_hold = true, .life_poll_us = MSK_SECONDS(5), .keeps_place = true,                          \
+    .advice = "If the network is at fault, 'masakari-manage recovery pause' holds the hosts "      \
+              "whatever this gate does. If the host has really failed, run",                       \
+    .remedy = MSK_DO_RELEASE
+#define STORM_POWER_OFF                                                                            \
+    .timed_outlook = LOST_TOGETHER "The engine waits, and then powers off and evacuates those "    \
+                                   "that are still missing. If the network needs longer, pause "   \
+                                   "the recovery.",                                                \
+    .prevention = MSK_DO_PAUSE
+
+static const MskWaitType types[MSK_N_WAITS] = {
+    [MSK_WAIT_NONE] = {.end = MSK_ENDS_SOON},
+
+    [MSK_WAIT_PAUSED] = {.name = "paused",
+                         .outlook = "The engine does nothing about it until the pause ends.",
+                         .is_hold = true,
+                         .life_poll_us = MSK_SECONDS(5),
+                         .advice = "When the planned work is done, run",
+                         .remedy = MSK_DO_RESUME},
+    [MSK_WAIT_ARMED] =
+        {.name = "armed",
+         .outlook = "The engine does nothing about it while the recovery of hosts is turned off.",
+         .is_hold = true,
+         .life_poll_us = MSK_SECONDS(5),
+         .advice =
+             "Turn the recovery of hosts on again in [host_failure], and reload masakari-engine"},
+    [MSK_WAIT_ISOLATED] =
+        {.name = "isolated",
+         .outlook = "It is isolated: it still runs, but the control plane does not reach it. The "
+                    "engine leaves it and its instances alone until it answers again.",
+         .timed_outlook = "It is isolated: it still runs, but the control plane does not reach it. "
+                          "The engine powers it off and evacuates it if that lasts for "
+                          "[host_failure] isolation_timeout.",
+         .prevention = MSK_DO_BEGIN_MAINTENANCE,
+         .life_poll_us = MSK_SECONDS(2),
+         .advice = "Its instances are probably working, so repair the host's management network. "
+                   "To power it off and evacuate it instead, run",
+         .remedy = MSK_DO_FENCE},
+    [MSK_WAIT_ISOLATION_CHECK] =
+        {.name = "isolation_check",
+         .end = MSK_ENDS_SOON,
+         .outlook = "The engine reads its storage heartbeat, to find out whether it still runs.",
+         .is_routine = true,
+         .life_poll_us = MSK_SECONDS(1),
+         .keeps_place = true,
+         .advice =
+             "Wait for the answer, which takes seconds. To power the host off without it, run",
+         .remedy = MSK_DO_FENCE},
+    [MSK_WAIT_STORM] = {STORM_GATE, STORM_POWER_OFF},
+    [MSK_WAIT_STORAGE] =
+        {.name = "storage",
+         .outlook = "The engine evacuates it when the storage works again.",
+         .life_poll_us = MSK_SECONDS(5),
+         .keeps_place = true,
+         .advice = "Repair the storage. If the instances of this host do not use it, run",
+         .remedy = MSK_DO_RELEASE},
+    [MSK_WAIT_RATE] =
+        {.name = "rate",
+         .outlook = "Many other hosts come first. The engine evacuates it when it has its turn.",
+         .timed_outlook = "Other hosts come first. The engine evacuates it when it has its turn.",
+         .life_poll_us = MSK_SECONDS(5),
+         .keeps_place = true,
+         .advice = "Wait for the host's turn, or run",
+         .remedy = MSK_DO_RELEASE},
+    [MSK_WAIT_PROOF] =
+        {.name = "fencing",
+         .outlook = "The engine evacuates nothing without proof that the host is off.",
+         .is_retried = true,
+         .life_poll_us = MSK_SECONDS(1),
+         .gives_up = true,
+         .advice =
+             "Repair the host's fence device, or make sure that the host is powered off and run",
+         .remedy = MSK_DO_CONFIRM_OFF},
+    [MSK_WAIT_HEARTBEAT] =
+        {.name = "heartbeat",
+         .end = MSK_ENDS_SOON,
+         .outlook = "The engine evacuates it when Nova has missed its heartbeats for long enough.",
+         .life_poll_us = MSK_SECONDS(1),
+         .gives_up = true,
+         .keeps_place = true,
+         .advice =
+             "Wait until Nova shows the host down, or make sure that it is powered off and run",
+         .remedy = MSK_DO_CONFIRM_OFF},
+
+    [MSK_WAIT_DEVICE] =
+        {.name = "device",
+         .outlook = "The engine powers nothing off, because a fence device may have switched the "
+                    "wrong host.",
+         .life_poll_us = MSK_SECONDS(5),
+         .advice = "Make sure that the host that was to be fenced is off, power the other one on, "
+                   "and correct the addresses of the fence devices. Warning: with a wrong address, "
+                   "the next fencing powers off another healthy host. When they are right, run",
+         .remedy = MSK_DO_RELEASE},
+    [MSK_WAIT_NETWORK] = {STORM_GATE, STORM_POWER_OFF},
+    [MSK_WAIT_SHUTDOWN] =
+        {.name = "shutdown",
+         .outlook = "It has announced its shutdown. The engine waits for it to come back.",
+         .timed_outlook = "It has announced its shutdown. The engine gives it time to reboot, and "
+                          "powers it off and evacuates it if it stays missing.",
+         .prevention = MSK_DO_BEGIN_MAINTENANCE,
+         .life_poll_us = MSK_SECONDS(5),
+         .advice = "Wait for the host to come back. To power it off and evacuate it now, run",
+         .remedy = MSK_DO_FENCE},
+    [MSK_WAIT_CHECK_IN] =
+        {.name = "check_in",
+         .end = MSK_ENDS_SOON,
+         .outlook = "The engine gives it a moment to be heard, and then powers it off and "
+                    "evacuates it.",
+         .is_routine = true,
+         .life_poll_us = MSK_SECONDS(1),
+         .keeps_place = true,
+         .advice = "Wait for the host to be heard. To power it off and evacuate it now, run",
+         .remedy = MSK_DO_FENCE},
+    [MSK_WAIT_GAIN] =
+        {.name = "gain",
+         .outlook = "The engine leaves its power on, because cutting it would bring no instance "
+                    "back.",
+         .timed_outlook = "The engine gives it time to boot, and powers it off again if it stays "
+                          "missing.",
+         .prevention = MSK_DO_BEGIN_MAINTENANCE,
+         .life_poll_us = MSK_SECONDS(5),
+         .advice = "Wait for the host to come back. To power it off now, and evacuate what can be "
+                   "evacuated, run",
+         .remedy = MSK_DO_FENCE},
+
+    [MSK_WAIT_SCHEDULER] =
+        {.name = "scheduler",
+         .outlook = "The engine goes on with the evacuation when Nova's services run again.",
+         .life_poll_us = MSK_SECONDS(2),
+         .advice = "Start that service of Nova; the evacuation then continues by itself"},
+    [MSK_WAIT_START_ORDER] = {.name = MSK_WAITS_FOR_START_ORDER},
+    [MSK_WAIT_RETURN] = {.name = "return"},
+
+    [MSK_WAIT_CANCELLED] = {.outlook = "Its recovery was cancelled, so the engine does nothing "
+                                       "until it has booted."},
+    [MSK_WAIT_NEXT_ATTEMPT] = {.outlook =
+                                   "The last attempt has failed. The engine will try again."},
+    [MSK_WAIT_NO_ATTEMPT] = {.outlook = "The last attempt has failed, and the engine makes no "
+                                        "further one by itself."},
+    [MSK_WAIT_STORM_WHILE_OFF] = {STORM_GATE, .timed_outlook =
+                                                  "It is off, but so many hosts have failed that "
+                                                  "the engine waits before it evacuates them."},
+    [MSK_WAIT_QUERY] = {.end = MSK_ENDS_SOON,
+                        .outlook = "The engine finds out whether it is off.",
+                        .is_routine = true},
+    [MSK_WAIT_NO_ANSWER] = {.outlook = "The engine evacuates nothing without proof that the host "
+                                       "is off, and no fence device answers.",
+                            .is_retried = true},
+    [MSK_WAIT_SILENCE] = {.end = MSK_ENDS_SOON,
+                          .outlook = "The engine fences and evacuates it unless it answers first.",
+                          .is_routine = true},
+    [MSK_WAIT_POWERED] = {.outlook = "The engine does not cut its power by itself. It waits for "
+                                     "the host to answer again, or for you."},
+    [MSK_WAIT_AGENTS] = {.end = MSK_ENDS_SOON,
+                         .outlook = "The engine makes sure that it is off, and then evacuates it.",
+                         .is_routine = true},
+    [MSK_WAIT_STAYS_OFF] = {.end = MSK_ENDS_SOON,
+                            .outlook = "The engine makes sure that it has stayed off, and then "
+                                       "evacuates it."},
+    [MSK_WAIT_EVACUATION] = {.end = MSK_ENDS_SOON,
+                             .outlook = "The engine is evacuating its instances."},
+};
+
+const MskWaitType *
+msk_wait_type(MskWaitKind kind)
+{
+    g_assert((unsigned) kind < MSK_N_WAITS);
+    return &types[kind];
+}
+
+/* ---- what is stored ---------------------------------------------------------------------- */
+
+bool
+msk_waits_at(const MskHostRecord *record, MskWaitKind kind)
+{
+    return g_strcmp0(record->waits_for, msk_wait_type(kind)->name) == 0;
+}
+
+MskWaitKind
+msk_stored_wait(const MskHostRecord *record)
+{
+    for (unsigned kind = 0; kind <= MSK_WAIT_RETURN; kind++) {
+        if (msk_waits_at(record, (MskWaitKind) kind)) {
+            return (MskWaitKind) kind;
+        }
+    }
+    return MSK_WAIT_NONE; /* a later release has stored it */
+}
+
+const MskWaitType *
+msk_host_gate(const MskHostRecord *record)
+{
+    const MskWaitType *type = &types[msk_stored_wait(record)];
+
+    return type->advice != NULL ? type : NULL;
+}
+
+void
+msk_host_set_wait(MskHostRecord *record, MskWaitKind kind, const char *reason, MskWallTime until)
+{
+    msk_host_record_wait(record, msk_wait_type(kind)->name, reason, until);
+}
+
+bool
+msk_host_had_power(const MskHostRecord *record)
+{
+    return record->power.had_power && !msk_host_is_alive(record) &&
+           record->evidence.proof_kind == NULL;
+}
+
+bool
+msk_host_is_isolated(const MskHostRecord *record)
+{
+    return !msk_host_is_alive(record) && record->evidence.proof_kind == NULL &&
+           (record->evidence.isolated_at.us != 0 || msk_waits_at(record, MSK_WAIT_ISOLATED));
+}
+
+char *
+msk_describe_isolation(const MskHostRecord *record)
+{
+    return g_strdup_printf(
+        "host '%s' is not heard, but it has written its storage heartbeat since, "
+        "so its instances are probably working",
+        record->host->name);
+}
+
+/* ---- what follows from it ---------------------------------------------------------------- */
+
+/* The gate "fencing", or none so far, has several meanings. */
+static MskWaitKind
+kind_of_proof_wait(const MskHostRecord *record, MskWaitKind stored)
+{
+    const MskHostEvidence *evidence = &record->evidence;
+
+    if (evidence->proof_kind != NULL) {
+        return MSK_WAIT_STAYS_OFF;
+    }
+    if (stored == MSK_WAIT_HEARTBEAT) {
+        return MSK_WAIT_HEARTBEAT;
+    }
+    if (stored == MSK_WAIT_NONE && record->attempts.is_claimed) {
+        return MSK_WAIT_AGENTS;
+    }
+    if (stored == MSK_WAIT_PROOF && record->wait_until.wall_us != 0) {
+        return MSK_WAIT_SILENCE;
+    }
+    if (record->power.unanswered_since.us != 0) {
+        return MSK_WAIT_NO_ANSWER;
+    }
+    if (msk_host_had_power(record) && evidence->absence != MSK_ABSENCE_FAILED) {
+        return MSK_WAIT_POWERED;
+    }
+    /* Before a first fencing, the gate may only be watching for signs of life. The devices of a
+     * silent host are queried without an attempt. */
+    bool is_queried =
+        !record->power.had_power && (record->attempts.is_claimed || evidence->is_unreported);
+
+    return stored == MSK_WAIT_NONE || is_queried ? MSK_WAIT_QUERY : MSK_WAIT_PROOF;
+}
+
+static MskWaitKind
+kind_of(const MskHostRecord *record)
+{
+    const MskAttempts *attempts = &record->attempts;
+    MskWaitKind stored = msk_stored_wait(record);
+
+    if (!msk_host_state_is_failed(record->state) || record->state == MSK_HOST_DOWN) {
+        return MSK_WAIT_NONE;
+    }
+    if (record->wish.is_cancelled) {
+        return MSK_WAIT_CANCELLED;
+    }
+    if (stored == MSK_WAIT_STORM) {
+        return record->evidence.proof_kind != NULL ? MSK_WAIT_STORM_WHILE_OFF
+               : record->evidence.is_in_storm      ? MSK_WAIT_STORM
+                                                   : MSK_WAIT_NETWORK;
+    }
+    if (types[stored].advice != NULL && !types[stored].gives_up) {
+        return stored;
+    }
+    if (!attempts->is_claimed && attempts->n_failed > 0 && attempts->next.us != 0) {
+        return msk_attempts_are_over(attempts) ? MSK_WAIT_NO_ATTEMPT : MSK_WAIT_NEXT_ATTEMPT;
+    }
+    return msk_host_state_is_undecided(record->state) || types[stored].gives_up
+               ? kind_of_proof_wait(record, stored)
+               : MSK_WAIT_EVACUATION;
+}
+
+/* A wait that should take seconds has gone on for minutes. An operator who has just asked for the
+ * fencing is watching it, and an evacuation takes as long as it takes. */
+static bool
+is_overdue(const MskHostRecord *record, MskWaitKind kind, MskRecordTime now)
+{
+    MskRecordTime since = msk_later_of(record->evidence.missing_since, record->evidence.proof_at);
+
+    return kind != MSK_WAIT_NONE && kind != MSK_WAIT_EVACUATION &&
+           (kind != MSK_WAIT_AGENTS || record->wish.fence == MSK_FENCE_BY_RULES) &&
+           msk_age_us(since, now) >= MSK_PROOF_PATIENCE_US;
+}
+
+/* If its device says "off" in a moment, there will be no power-off to call an operator for. */
+static bool
+is_power_pending(const MskHostRecord *record, MskRecordTime now)
+{
+    return !record->power.had_power && record->power.unanswered_since.us == 0 &&
+           record->evidence.isolated_at.us == 0 &&
+           msk_age_us(record->evidence.missing_since, now) < MSK_FIRST_ANSWER_US;
+}
+
+MskHostWait
+msk_host_wait(const MskHostRecord *record, MskRecordTime now)
+{
+    MskWaitKind kind = kind_of(record);
+    const MskWaitType *type = &types[kind];
+    MskHostWait wait = {.kind = kind, .end = type->end, .outlook = type->outlook};
+
+    if (kind == MSK_WAIT_NEXT_ATTEMPT) {
+        wait.until = msk_to_wall(record->attempts.next, record->ahead_us);
+    } else if (type->name != NULL || kind == MSK_WAIT_SILENCE) {
+        wait.until = record->wait_until;
+    }
+    if (wait.until.wall_us != 0 && type->timed_outlook != NULL) {
+        wait.end = MSK_ENDS_AT;
+        wait.outlook = type->timed_outlook;
+        wait.prevention = type->prevention;
+    }
+    wait.may_end_by_itself = wait.end != MSK_ENDS_BY_OPERATOR || type->is_retried;
+    wait.is_overdue = is_overdue(record, kind, now);
+    wait.needs_operator = wait.end == MSK_ENDS_AT
+                              ? wait.prevention != MSK_DO_NOTHING && !is_power_pending(record, now)
+                              : wait.end == MSK_ENDS_BY_OPERATOR || wait.is_overdue;
+    return wait;
+}
+
+/* ---- the remedy of a gate ---------------------------------------------------------------- */
+
+char *
+msk_gate_command(MskWaitKind gate, const char *host)
+{
+    MskRemedyKind remedy = msk_wait_type(gate)->remedy;
+
+    return msk_remedy_line(remedy, remedy != MSK_DO_RESUME ? host : NULL);
+}
+
+char *
+msk_gate_remedy(MskWaitKind gate, const char *host)
+{
+    const char *advice = msk_wait_type(gate)->advice;
+    g_autofree char *command = msk_gate_command(gate, host);
+
+    return command != NULL ? g_strdup_printf("%s: %s", advice, command)
+                           : g_strconcat(advice, ".", NULL);
+}

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+/* What the views say that a host waits for comes true. They read it from msk_host_wait(). */
+
+#include "engine/host/wait.h"
+#include "properties.h"
+#include "simulation.h"
+#include "store/records/host_states.h"
+
+#define POLL_US (5 * SECOND)
+/* An attempt that is taken over, one poll of Nova and one slow query of a fence device. */
+#define SLACK_US  (90 * SECOND)
+#define NOTICE_US (120 * SECOND)
+
+typedef struct {
+    MskRecordTime failure; /* its missing_since */
+    MskHostWait wait;
+    int64_t due_us;    /* since when the time of that wait has passed; 0: it has not */
+    int64_t called_us; /* when this failure first needed an operator; 0: not yet */
+    bool was_lost_with_others;
+    bool is_overruled; /* by an operator's command */
+} Watched;
+
+static Watched hosts[SIM_MAX_HOSTS];
+
+/* Otherwise no engine could carry out what it has announced. */
+static bool
+can_engines_work(void)
+{
+    return sim_engine_since_us(NULL) != 0 && !cloud.away && !cloud.bus_down && !cloud.api_away &&
+           !cloud.cell_silent && !cloud.other_cell_hangs && cloud.conductor_died_us == 0 &&
+           (trouble.random == NULL || trouble.chance == 0.0);
+}
+
+/* One whose device will say "off" was not lost with the network. */
+static bool
+is_another_lost(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        const SimHost *other = &cloud.hosts[i];
+
+        if (other != host && (other->off ? other->fence != SIM_FENCE_WORKS : other->monitor_dead)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+follow(const SimHost *host, const MskHostRecord *record, const MskHostOverview *overview)
+{
+    Watched *self = &hosts[host - cloud.hosts];
+    MskHostWait wait = msk_host_wait(record, overview->now);
+    /* The views show these wishes in place of the wait. */
+    bool is_shown = !record->wish.maintenance && record->host->segment->enabled;
+    bool is_due = is_shown && wait.end != MSK_ENDS_BY_OPERATOR && wait.until.wall_us != 0 &&
+                  wait.until.wall_us <= overview->wall.wall_us;
+
+    if (self->failure.us != record->evidence.missing_since.us) {
+        *self = (Watched){.failure = record->evidence.missing_since};
+    }
+    self->due_us = !is_due || !can_engines_work()                      ? 0
+                   : self->due_us != 0 && wait.kind == self->wait.kind ? self->due_us
+                                                                       : sim_now_us();
+    self->wait = wait;
+    self->called_us = self->called_us == 0 && wait.needs_operator ? sim_now_us() : self->called_us;
+    self->was_lost_with_others =
+        self->was_lost_with_others ||
+        ((wait.kind == MSK_WAIT_STORM || wait.kind == MSK_WAIT_NETWORK) && is_another_lost(host));
+    self->is_overruled =
+        self->is_overruled || record->wish.is_released || record->wish.fence != MSK_FENCE_BY_RULES;
+    if (self->due_us != 0 && sim_now_us() - self->due_us > SLACK_US) {
+        sim_fail_in(SIM_GRADE_FIRST, "the wait of %s is long past its time: %s", host->name,
+                    wait.outlook);
+    }
+}
+
+static void
+follow_all(void)
+{
+    g_auto(MskHostOverview) overview = {0};
+
+    g_assert_cmpint(msk_store_host_overview(sim_store(), &overview, NULL), ==, MSK_STORE_DONE);
+    for (unsigned i = 0; i < overview.troubled->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(overview.troubled, i);
+        const SimHost *host = sim_find_host(record->host->name);
+
+        if (host != NULL) {
+            follow(host, record, &overview);
+        }
+    }
+}
+
+void
+sim_watch_waits(G_GNUC_UNUSED void *data)
+{
+    for (;; sim_sleep(POLL_US)) {
+        follow_all();
+    }
+}
+
+void
+check_operator_was_called(const SimHost *host)
+{
+    const Watched *self = &hosts[host - cloud.hosts];
+    g_autoptr(MskHostRecord) record =
+        self->was_lost_with_others ? sim_host_status(host->name) : NULL;
+
+    if (record == NULL || host->off || sim_has_option("host_failure.storm_window") ||
+        record->evidence.missing_since.us != self->failure.us || self->is_overruled ||
+        record->wish.is_released || record->wish.fence != MSK_FENCE_BY_RULES) {
+        return;
+    }
+    if (self->called_us == 0 || sim_now_us() - self->called_us < NOTICE_US) {
+        sim_fail_in(SIM_GRADE_FIRST,
+                    "%s was lost together with others, and is powered off before an operator has "
+                    "had two minutes to prevent that",
+                    host->name);
+    }
+}
