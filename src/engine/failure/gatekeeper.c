@@ -110,7 +110,6 @@ power_off_facts_of(const Keeper *self)
         .others = self->others,
         .devices = self->plan,
         .contact = &self->check.contact,
-        .known_since = msk_life_check_known_since(&self->check),
         .were_all_silent =
             self->view.status->evidence.is_unreported && msk_were_all_silent(&self->check),
         .is_power_read = self->power_read_at.mono_us != 0,

@@ -444,12 +444,6 @@ msk_life_check_last_heard(const MskLifeCheck *check)
                : (MskRecordTime){0};
 }
 
-MskRecordTime
-msk_life_check_known_since(const MskLifeCheck *check)
-{
-    return msk_time_add(check->now, check->watched_since.mono_us - check->read_at.mono_us);
-}
-
 bool
 msk_liveness_date_loss(MskHostRecord *record, const MskLifeCheck *check)
 {
@@ -577,8 +571,7 @@ add_refutation(MskHostRecord *record, const MskLifeCheck *check)
 }
 
 /* Corosync only says that the host has left its cluster, as at each update of its package. Consul
- * or a script can mean that the host has lost another network. The report is dated by the clock of
- * a monitor, so the check-in has to be later than this engine's knowledge of it. */
+ * or a script can mean that the host has lost another network. */
 static bool
 has_only_left_corosync(const MskHostRecord *record, const MskLifeCheck *check)
 {
@@ -587,7 +580,6 @@ has_only_left_corosync(const MskHostRecord *record, const MskLifeCheck *check)
     return contact->is_in_corosync && !contact->is_shutting_down && !msk_host_is_alive(record) &&
            msk_is_later(record->evidence.fresh_until, check->now) && !record->storage.is_cause &&
            record->evidence.proof_kind == NULL && msk_host_state_is_undecided(record->state) &&
-           msk_is_later(contact->seen_at, msk_life_check_known_since(check)) &&
            msk_is_later(contact->seen_at, host_loss(record));
 }
 

@@ -113,9 +113,6 @@ typedef struct {
     MskBeat beat;
 } MskLifeCheck;
 
-/** msk_life_check_known_since: Returns: watched_since, by the clock of the records. */
-MskRecordTime msk_life_check_known_since(const MskLifeCheck *check);
-
 /** msk_life_check_has_sign: whether the host has certainly lived since its loss, and still may. */
 bool msk_life_check_has_sign(const MskLifeCheck *check);
 

@@ -379,7 +379,7 @@ has_it_had_time_to_be_heard(const MskPowerOffFacts *facts)
     MskRecordTime reconnected_at = msk_time_add(host->power.reached_at, MSK_RECONNECT_US);
     /* A monitor that has said long ago that it is outside checks in at its interval. */
     MskRecordTime due = msk_later_of(
-        msk_time_add(facts->known_since, MSK_SPEAK_UP_US),
+        msk_time_add(host->evidence.reported_at, MSK_SPEAK_UP_US),
         msk_time_add(contact->seen_at, contact->is_outside_corosync
                                            ? contact->interval_us + MSK_CHECK_IN_DELAY_US
                                            : 0));

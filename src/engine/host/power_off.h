@@ -34,10 +34,9 @@ typedef struct {
     const GPtrArray *others;     /* (element-type MskHostRecord) see msk_host_table_list_lost() */
     const MskFencePlan *devices; /* (nullable) NULL if they cannot be read */
     const MskHostContact *contact;
-    MskRecordTime known_since; /* when this engine learnt of its failure */
-    bool were_all_silent;      /* see msk_were_all_silent() */
-    bool is_power_read;        /* its devices were queried, and have not said "off" */
-    bool has_power;            /* they have said "on" */
+    bool were_all_silent; /* see msk_were_all_silent() */
+    bool is_power_read;   /* its devices were queried, and have not said "off" */
+    bool has_power;       /* they have said "on" */
     MskGain gain;
 } MskPowerOffFacts;
 
