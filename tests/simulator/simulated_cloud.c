@@ -1775,6 +1775,10 @@ list_server_groups(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall 
     if (!begin_read("list server groups", &fault, error)) {
         return NULL;
     }
+    if (cloud.fails_to_list_groups) {
+        (void) no_answer(error);
+        return NULL;
+    }
     for (MskGroupPolicy policy = MSK_GROUP_SOFT; policy <= MSK_GROUP_ANTI_AFFINITY; policy++) {
         MskServerGroup *group = msk_server_group_new("group", policy);
 

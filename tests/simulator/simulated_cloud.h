@@ -266,11 +266,12 @@ typedef struct {
     unsigned n_conductors;     /* of the first cell */
     int64_t conductor_died_us; /* all of these, on sim_now_us(); 0: they run */
     int64_t scheduler_died_us; /* the same */
-    bool hides_actions;        /* its policy forbids the list of instance actions, */
-    bool hides_diagnostics;    /* or the query of the hypervisor */
-    unsigned n_silent;         /* so many lists of migrations fail, as a cell does not answer */
-    int64_t call_us;           /* how long a call takes */
-    int64_t notice_us;         /* until Nova or libvirt notices that a server has died */
+    bool fails_to_list_groups;
+    bool hides_actions;     /* its policy forbids the list of instance actions, */
+    bool hides_diagnostics; /* or the query of the hypervisor */
+    unsigned n_silent;      /* so many lists of migrations fail, as a cell does not answer */
+    int64_t call_us;        /* how long a call takes */
+    int64_t notice_us;      /* until Nova or libvirt notices that a server has died */
     int64_t stop_us;
     int64_t evacuation_us;
     unsigned n_calls; /* to Nova and Placement, but for the heartbeats that every engine polls */

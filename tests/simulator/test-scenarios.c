@@ -990,6 +990,8 @@ happen(void *data)
         cloud.hides_diagnostics = strcmp(words[3], "hides-diagnostics") == 0;
     } else if (strcmp(words[2], "cloud") == 0) {
         cloud.away = strcmp(words[3], "away") == 0;
+    } else if (strcmp(words[2], "groups") == 0) {
+        cloud.fails_to_list_groups = strcmp(words[3], "away") == 0;
     } else if (strcmp(words[2], "bus") == 0) {
         cloud.bus_down = strcmp(words[3], "away") == 0;
     } else if (strcmp(words[2], "api") == 0) {

@@ -160,6 +160,7 @@ take_verdict(const MskEvacuation *self, MskMove *move)
     const MskInstance *instance = move->instance;
     const MskVerdict *planned = g_hash_table_lookup(self->plan->by_uuid, instance->uuid);
 
+    move->target = NULL; /* the targets of an earlier plan were freed with it */
     move->verdict =
         (MskVerdict){.instance = instance, .fate = MSK_FATE_STAYS, .reason = instance->obstacle};
     if (planned != NULL && g_str_equal(planned->source->name, self->host)) {

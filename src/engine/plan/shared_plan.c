@@ -264,7 +264,7 @@ msk_shared_plan_get(MskRecovery *recovery, MskSurvey *hosts, GPtrArray *instance
     MskPlanCache *cache = recovery->context->plans;
     MskTarget *own = msk_survey_add_host(hosts, recovery->host, MSK_HOST_EVACUATING);
 
-    own->instances = g_ptr_array_ref(instances);
+    msk_survey_adopt_instances(own, instances);
     choose_sources(hosts, own, reserved);
     if (reserved != NULL) {
         return make_plan(recovery, hosts, reserved);

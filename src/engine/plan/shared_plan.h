@@ -36,7 +36,8 @@ MskGauges *msk_plan_cache_gauges(const MskPlanCache *self);
 /**
  * msk_shared_plan_get: Blocks.
  * @hosts: (transfer full) a survey with the hosts of the database, just loaded.
- * @instances: (element-type MskInstance) of the recovery's host, just listed.
+ * @instances: (element-type MskInstance) of the recovery's host. Their groups are valid only with
+ *   the plan that this returns.
  * @reserved: (nullable) the only target. No other host competes for it.
  *
  * Returns: (transfer full)

@@ -150,6 +150,15 @@ msk_survey_add_host(MskSurvey *self, const MskHost *host, MskHostState state)
     return target;
 }
 
+void
+msk_survey_adopt_instances(MskTarget *host, GPtrArray *instances)
+{
+    for (unsigned i = 0; i < instances->len; i++) {
+        ((MskInstance *) g_ptr_array_index(instances, i))->group = NULL;
+    }
+    host->instances = g_ptr_array_ref(instances);
+}
+
 bool
 msk_host_has_waiting_instances(const MskHostRecord *status, MskRecordTime now,
                                int64_t hold_timeout_us)
