@@ -103,11 +103,11 @@ def _take_kernel(root, target, modules=MODULES):
     part = pathlib.Path(tempfile.mkdtemp(dir=target.parent))
     shutil.copyfile(kernel, part / "vmlinuz")
     version = kernel.name.removeprefix("vmlinuz-")
-    drivers = f"lib/modules/{version}/kernel/drivers/*/virtio*.ko*"
-    for module in (*pathlib.Path(root).glob(drivers), *pathlib.Path(root, "usr").glob(drivers)):
-        data = module.read_bytes()
+    files = f"lib/modules/{version}/kernel/*/*/*.ko*"
+    for module in (*pathlib.Path(root).glob(files), *pathlib.Path(root, "usr").glob(files)):
         name, _, packed = module.name.partition(".ko")
         if name in modules:
+            data = module.read_bytes()
             (part / f"{name}.ko").write_bytes(lzma.decompress(data) if packed else data)
     part.rename(target)
 

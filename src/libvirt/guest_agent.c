@@ -230,3 +230,51 @@ msk_guest_agents_ping(MskGuestAgents *self, const char *uuid, int timeout_s, cha
     }
     return state;
 }
+
+/* Returns: the sum of the fields such as "block.0.wr.reqs", or -1 if there is none. */
+static int64_t
+sum_fields(const virDomainStatsRecord *stats, const char *prefix, const char *suffix)
+{
+    int64_t sum = -1;
+
+    for (int i = 0; i < stats->nparams; i++) {
+        const virTypedParameter *one = &stats->params[i];
+
+        if (one->type == VIR_TYPED_PARAM_ULLONG && g_str_has_prefix(one->field, prefix) &&
+            g_str_has_suffix(one->field, suffix)) {
+            sum = MAX(sum, 0) + (int64_t) one->value.ul;
+        }
+    }
+    return sum;
+}
+
+MskGuestActivity
+msk_guest_agents_activity(MskGuestAgents *self, const char *uuid)
+{
+    virConnectPtr conn = get_connection(self, NULL);
+    virDomainPtr domains[] = {conn == NULL ? NULL : virDomainLookupByUUIDString(conn, uuid), NULL};
+    virDomainStatsRecordPtr *stats = NULL;
+    MskGuestActivity activity = MSK_ACTIVITY_UNKNOWN;
+
+    if (domains[0] != NULL) {
+        /* With NOWAIT the disks are left out while another job has the domain. */
+        if (virDomainListGetStats(domains, VIR_DOMAIN_STATS_BLOCK | VIR_DOMAIN_STATS_INTERFACE,
+                                  &stats, VIR_CONNECT_GET_ALL_DOMAINS_STATS_NOWAIT) == 1) {
+            activity = (MskGuestActivity){.n_writes = sum_fields(stats[0], "block.", ".wr.reqs"),
+                                          .n_packets = sum_fields(stats[0], "net.", ".tx.pkts")};
+        }
+        virDomainStatsRecordListFree(stats);
+        (void) virDomainFree(domains[0]); /* only fails on a bad pointer */
+    }
+    if (conn != NULL) {
+        (void) virConnectClose(conn); /* the reference */
+    }
+    return activity;
+}
+
+bool
+msk_guest_was_active(MskGuestActivity before, MskGuestActivity after)
+{
+    return (before.n_writes >= 0 && after.n_writes > before.n_writes) ||
+           (before.n_packets >= 0 && after.n_packets > before.n_packets);
+}

@@ -2,7 +2,8 @@
 #pragma once
 
 /*
- * guest_agent: whether the QEMU guest agents of a host's guests answer, as libvirt says.
+ * guest_agent: whether the QEMU guest agents of a host's guests answer, and whether the guests
+ * work, as libvirt says.
  *
  * Threads: any. Everything here blocks: listing as long as libvirtd takes, a ping for some seconds
  * when the agent does not answer.
@@ -12,6 +13,7 @@
 
 #include <glib.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 typedef struct {
     char uuid[37];
@@ -33,6 +35,14 @@ typedef enum {
     MSK_CHANNEL_CLOSED, /* no program in the guest has it open */
     MSK_CHANNEL_OPEN,   /* or libvirt does not say */
 } MskAgentChannel;
+
+/* What a guest has done since its domain was started. -1: libvirt does not say. */
+typedef struct {
+    int64_t n_writes;  /* to all its disks */
+    int64_t n_packets; /* that it has sent, on all its interfaces */
+} MskGuestActivity;
+
+#define MSK_ACTIVITY_UNKNOWN ((MskGuestActivity){-1, -1})
 
 typedef struct MskGuestAgents MskGuestAgents;
 
@@ -63,6 +73,13 @@ GArray *msk_guest_agents_list(MskGuestAgents *self, GError **error);
  */
 MskAgentState msk_guest_agents_ping(MskGuestAgents *self, const char *uuid, int timeout_s,
                                     char **ret_reason);
+
+/** msk_guest_agents_activity: libvirt asks QEMU for the disks, so this blocks for as long as that
+ *  process is stuck. Returns: MSK_ACTIVITY_UNKNOWN after an error. */
+MskGuestActivity msk_guest_agents_activity(MskGuestAgents *self, const char *uuid);
+
+/** msk_guest_was_active: whether it has written or sent anything between the two. Pure. */
+bool msk_guest_was_active(MskGuestActivity before, MskGuestActivity after);
 
 /**
  * msk_guest_agent_channel: Pure.

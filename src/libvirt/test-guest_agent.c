@@ -47,6 +47,26 @@ test_channel(void)
 }
 
 static void
+test_activity(void)
+{
+    static const struct {
+        MskGuestActivity before;
+        MskGuestActivity after;
+        bool was_active;
+    } rows[] = {
+        {{5, 7}, {5, 7}, false},   {{5, 7}, {6, 7}, true},
+        {{5, 7}, {5, 8}, true},    {{0, -1}, {1, -1}, true}, /* it has no interface */
+        {{-1, -1}, {5, 7}, false},                           /* the first reading */
+        {{5, 7}, {-1, 7}, false},  {{5, 7}, {2, 7}, false},  /* a disk was detached */
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_assert_cmpint(msk_guest_was_active(rows[i].before, rows[i].after), ==,
+                        rows[i].was_active);
+    }
+}
+
+static void
 test_bad_path(void)
 {
     g_autoptr(GError) error = NULL;
@@ -60,6 +80,7 @@ main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/guest_agent/channel", test_channel);
+    g_test_add_func("/guest_agent/activity", test_activity);
     g_test_add_func("/guest_agent/bad_path", test_bad_path);
     return g_test_run();
 }

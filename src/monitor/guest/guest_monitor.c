@@ -39,8 +39,8 @@ static const MskOption options[] = {
      .name = "guest_monitoring_failure_threshold",
      .type = MSK_OPTION_INT,
      .initial = "3",
-     .help =
-         "An instance is reported when its agent has missed this many polls in a row, plus two."},
+     .help = "An instance is reported when its agent has missed this many polls in a row, plus "
+             "two, and its guest has neither written to a disk nor sent a packet meanwhile."},
     {.group = GROUP,
      .name = "guest_reboot_grace_period",
      .type = MSK_OPTION_INT,
@@ -81,8 +81,14 @@ typedef struct {
     bool needs_recheck; /* reported before the monitor restarted, and not pinged since */
     bool has_answered;  /* since the domain started, so it has an agent */
     bool has_no_agent;  /* the domain has no agent channel */
-    unsigned n_silent;  /* answers missing in a row */
+    unsigned n_silent;  /* answers missing in a row, since the guest was last seen to work */
     bool is_reported;
+    /* While its agent is silent. */
+    char *silence;             /* (nullable) why the last ping has failed */
+    MskGuestActivity activity; /* at the last reading */
+    bool is_working;           /* that was seen and logged */
+    bool is_reading;           /* a reading is queued or running */
+    int64_t reading_mono_us;   /* when it began to run; or 0 */
     /* When it rebooted; 0 if it has not since the agent's last answer. */
     int64_t grace_began_mono_us;
     MskProcessId process; /* its QEMU, once it has answered */
@@ -92,12 +98,13 @@ typedef struct {
 typedef struct {
     GuestMonitor *monitor;
     MskGuestAgents *agents;
-    GQueue waiting; /* of Ping */
+    GQueue waiting; /* of Query */
     MskWorker *workers[N_AT_ONCE];
     bool is_busy[N_AT_ONCE];
 } Lane;
 
-enum { ANSWERING, SILENT, N_LANES };
+/* Pings of agents that answer and of those that do not, and readings of a guest's activity. */
+enum { ANSWERING, SILENT, ACTIVITY, N_LANES };
 
 struct GuestMonitor {
     MskMonitor *monitor;
@@ -117,7 +124,7 @@ struct GuestMonitor {
     char *memory_text; /* (nullable) as it was written last */
 };
 
-/* One ping. */
+/* One ping, or in the lane ACTIVITY one reading. */
 typedef struct {
     Lane *lane; /* main thread only */
     unsigned slot;
@@ -128,7 +135,18 @@ typedef struct {
     int64_t sent_mono_us;
     MskAgentState state;
     char *reason; /* (nullable) */
-} Ping;
+    MskGuestActivity activity;
+} Query;
+
+static Guest *
+guest_new(const char *uuid, const char *name, int id)
+{
+    Guest *self = g_new0(Guest, 1);
+
+    *self = (Guest){
+        .uuid = g_strdup(uuid), .name = g_strdup(name), .id = id, .activity = MSK_ACTIVITY_UNKNOWN};
+    return self;
+}
 
 static void
 guest_free(void *data)
@@ -137,13 +155,14 @@ guest_free(void *data)
 
     g_free(self->uuid);
     g_free(self->name);
+    g_free(self->silence);
     g_free(self);
 }
 
 static void
-ping_free(void *data)
+query_free(void *data)
 {
-    Ping *self = data;
+    Query *self = data;
 
     msk_guest_agents_unref(self->agents);
     g_free(self->uuid);
@@ -202,11 +221,8 @@ load(GuestMonitor *self)
     }
     for (unsigned i = 0; records != NULL && i < records->len; i++) {
         const MskLifeRecord *record = &g_array_index(records, MskLifeRecord, i);
-        Guest *guest = g_new0(Guest, 1);
+        Guest *guest = guest_new(record->uuid, record->name, NOT_LISTED);
 
-        guest->uuid = g_strdup(record->uuid);
-        guest->name = g_strdup(record->name);
-        guest->id = NOT_LISTED;
         guest->process = record->process;
         guest->has_answered = true;
         guest->is_reported = record->life.reported;
@@ -248,6 +264,15 @@ report(GuestMonitor *self, const Guest *guest)
 }
 
 static void
+end_silence(Guest *guest)
+{
+    guest->n_silent = 0;
+    guest->is_reported = false; /* a notification that waits for the API is out of date */
+    guest->is_working = false;
+    guest->activity = MSK_ACTIVITY_UNKNOWN;
+}
+
+static void
 begin_grace_period(const GuestMonitor *self, Guest *guest)
 {
     if (self->grace_s == 0 || !guest->has_answered) {
@@ -256,8 +281,7 @@ begin_grace_period(const GuestMonitor *self, Guest *guest)
     log_info("%s (%s) has rebooted; its agent has %d s to answer again", guest->name, guest->uuid,
              self->grace_s);
     guest->grace_began_mono_us = g_get_monotonic_time();
-    guest->n_silent = 0;
-    guest->is_reported = false; /* a notification that waits for the API is out of date */
+    end_silence(guest);
 }
 
 static bool
@@ -268,6 +292,21 @@ is_in_grace_period(const GuestMonitor *self, const Guest *guest)
 }
 
 static void
+report_if_hung(GuestMonitor *self, Guest *guest)
+{
+    if (guest->n_silent >= self->threshold + 2 && !guest->is_reported) {
+        log_error("instance %s (%s) hangs and is reported: its guest agent has missed %u polls in "
+                  "a row, and no write or packet of its guest was seen meanwhile: %s",
+                  guest->name, guest->uuid, guest->n_silent, guest->silence);
+        guest->is_reported = true;
+        report(self, guest);
+    }
+}
+
+static void queue_query(Lane *lane, const Guest *guest);
+
+/* The verdict follows a reading of the guest's activity, unless the last one has not returned. */
+static void
 take_missing_answer(GuestMonitor *self, Guest *guest, const char *reason)
 {
     if (is_in_grace_period(self, guest)) {
@@ -275,26 +314,61 @@ take_missing_answer(GuestMonitor *self, Guest *guest, const char *reason)
         return;
     }
     guest->n_silent += guest->has_answered;
+    g_free(guest->silence);
+    guest->silence = g_strdup(reason);
     log_debug("the agent of %s (%s) does not answer, %u times: %s", guest->name, guest->uuid,
               guest->n_silent, reason);
-    if (guest->n_silent >= self->threshold + 2 && !guest->is_reported) {
-        log_error("instance %s (%s) hangs and is reported: its guest agent has missed %u polls in "
-                  "a row: %s",
-                  guest->name, guest->uuid, guest->n_silent, reason);
-        guest->is_reported = true;
-        report(self, guest);
+    if (guest->is_reading) {
+        report_if_hung(self, guest);
+    } else if (guest->has_answered) {
+        guest->is_reading = true;
+        queue_query(&self->lanes[ACTIVITY], guest);
     }
 }
 
+/* An owner can stop the agent, and an update can break it, in a guest that works. */
 static void
-take_state(GuestMonitor *self, Guest *guest, const Ping *ping)
+take_activity(GuestMonitor *self, Guest *guest, MskGuestActivity activity)
+{
+    if (guest->n_silent == 0) {
+        return; /* it has answered or rebooted meanwhile */
+    }
+    if (msk_guest_was_active(guest->activity, activity)) {
+        MSK_LOG_AT(guest->is_working ? MSK_LOG_DEBUG : MSK_LOG_WARNING,
+                   "the agent of %s (%s) does not answer, but its guest still writes to a disk or "
+                   "sends packets, and is not reported while it does. Start qemu-guest-agent in it",
+                   guest->name, guest->uuid);
+        guest->is_working = true;
+        guest->is_reported = false;
+        guest->n_silent = 1;
+    }
+    /* A counter that is missing once is compared the next time. */
+    guest->activity.n_writes =
+        activity.n_writes >= 0 ? activity.n_writes : guest->activity.n_writes;
+    guest->activity.n_packets =
+        activity.n_packets >= 0 ? activity.n_packets : guest->activity.n_packets;
+    report_if_hung(self, guest);
+}
+
+/* A QEMU process that is stuck never ends a reading, and libvirt holds each ping behind that. */
+static bool
+is_qemu_stuck(const GuestMonitor *self, const Guest *guest)
+{
+    return guest->n_silent > 0 && guest->reading_mono_us != 0 &&
+           g_get_monotonic_time() - guest->reading_mono_us >
+               (int64_t) self->timeout_s * G_USEC_PER_SEC;
+}
+
+static void
+take_state(GuestMonitor *self, Guest *guest, const Query *ping)
 {
     if (ping->sent_mono_us < guest->grace_began_mono_us) {
         return; /* an answer from before the reboot must not end the grace period */
     }
     switch (ping->state) {
     case MSK_AGENT_ANSWERS:
-        if (!guest->has_answered || guest->is_reported || guest->grace_began_mono_us != 0) {
+        if (!guest->has_answered || guest->is_reported || guest->is_working ||
+            guest->grace_began_mono_us != 0) {
             log_info("the agent of %s (%s) answers", guest->name, guest->uuid);
         }
         if (!guest->has_answered &&
@@ -303,9 +377,8 @@ take_state(GuestMonitor *self, Guest *guest, const Ping *ping)
                       guest->uuid);
         }
         guest->has_answered = true;
-        guest->is_reported = false;
-        guest->n_silent = 0;
         guest->grace_began_mono_us = 0;
+        end_silence(guest);
         break;
     case MSK_AGENT_NOT_RUNNING:
     case MSK_AGENT_SILENT:
@@ -335,71 +408,115 @@ count_silent(const GuestMonitor *self)
     msk_metric_set(&metrics[SILENT_GUESTS], n_silent, NULL, NULL);
 }
 
-/* ---- pings ---------------------------------------------------------------------------------- */
+/* ---- pings and readings --------------------------------------------------------------------- */
 
 static void
 run_ping(void *data)
 {
-    Ping *self = data;
+    Query *self = data;
 
     self->state = msk_guest_agents_ping(self->agents, self->uuid, self->timeout_s, &self->reason);
 }
 
-static void start_pings(Lane *lane);
+static void
+run_reading(void *data)
+{
+    Query *self = data;
+
+    self->activity = msk_guest_agents_activity(self->agents, self->uuid);
+}
+
+static bool
+is_reading(const Query *query)
+{
+    return query->lane == &query->lane->monitor->lanes[ACTIVITY];
+}
+
+/* Returns: (nullable) NULL if its domain has ended or was started again. */
+static Guest *
+find_guest(const Query *query)
+{
+    Guest *guest = g_hash_table_lookup(query->lane->monitor->guests, query->uuid);
+
+    return guest != NULL && guest->id == query->id ? guest : NULL;
+}
+
+static void start_queries(Lane *lane);
 
 static void
-on_ping_done(void *data)
+on_query_done(void *data)
 {
-    Ping *ping = data;
-    Lane *lane = ping->lane;
+    Query *query = data;
+    Lane *lane = query->lane;
     GuestMonitor *self = lane->monitor;
-    Guest *guest = g_hash_table_lookup(self->guests, ping->uuid);
+    Guest *guest = find_guest(query);
 
-    lane->is_busy[ping->slot] = false;
-    if (guest != NULL && guest->id == ping->id) { /* else the domain restarted */
+    lane->is_busy[query->slot] = false;
+    if (guest != NULL && is_reading(query)) {
+        guest->is_reading = false;
+        guest->reading_mono_us = 0;
+        take_activity(self, guest, query->activity);
+    } else if (guest != NULL) {
         guest->is_pinging = false;
-        take_state(self, guest, ping);
+        take_state(self, guest, query);
         count_silent(self);
         if (guest->needs_recheck) {
             guest->needs_recheck = false;
             release_reports(self);
         }
     }
-    ping_free(ping);
-    start_pings(lane);
+    query_free(query);
+    start_queries(lane);
 }
 
 static void
-start_pings(Lane *lane)
+start_queries(Lane *lane)
 {
     for (unsigned i = 0; i < N_AT_ONCE; i++) {
-        Ping *ping = lane->is_busy[i] ? NULL : g_queue_pop_head(&lane->waiting);
+        Query *query = lane->is_busy[i] ? NULL : g_queue_pop_head(&lane->waiting);
 
-        if (ping != NULL) {
-            ping->slot = i;
-            lane->is_busy[i] = true;
-            msk_worker_push(lane->workers[i], run_ping, on_ping_done, ping_free, ping);
+        if (query == NULL) {
+            continue;
         }
+        Guest *guest = find_guest(query);
+
+        if (guest != NULL && is_reading(query)) {
+            guest->reading_mono_us = g_get_monotonic_time();
+        }
+        query->slot = i;
+        lane->is_busy[i] = true;
+        msk_worker_push(lane->workers[i], is_reading(query) ? run_reading : run_ping, on_query_done,
+                        query_free, query);
     }
 }
 
 static void
-queue_ping(GuestMonitor *self, Guest *guest)
+queue_query(Lane *lane, const Guest *guest)
+{
+    Query *query = g_new0(Query, 1);
+
+    query->lane = lane;
+    query->agents = msk_guest_agents_ref(lane->agents);
+    query->uuid = g_strdup(guest->uuid);
+    query->id = guest->id;
+    query->timeout_s = lane->monitor->timeout_s;
+    query->sent_mono_us = g_get_monotonic_time();
+    g_queue_push_tail(&lane->waiting, query);
+    start_queries(lane);
+}
+
+static void
+poll_guest(GuestMonitor *self, Guest *guest)
 {
     bool is_answering =
         guest->has_answered && guest->n_silent == 0 && guest->grace_began_mono_us == 0;
-    Lane *lane = &self->lanes[is_answering ? ANSWERING : SILENT];
-    Ping *ping = g_new0(Ping, 1);
 
-    guest->is_pinging = true;
-    ping->lane = lane;
-    ping->agents = msk_guest_agents_ref(lane->agents);
-    ping->uuid = g_strdup(guest->uuid);
-    ping->id = guest->id;
-    ping->timeout_s = self->timeout_s;
-    ping->sent_mono_us = g_get_monotonic_time();
-    g_queue_push_tail(&lane->waiting, ping);
-    start_pings(lane);
+    if (is_qemu_stuck(self, guest)) {
+        take_missing_answer(self, guest, "its QEMU process does not answer libvirt");
+    } else if (!guest->is_pinging && !guest->has_no_agent) {
+        guest->is_pinging = true;
+        queue_query(&self->lanes[is_answering ? ANSWERING : SILENT], guest);
+    }
 }
 
 /* ---- which guests there are ----------------------------------------------------------------- */
@@ -441,10 +558,7 @@ guest_of(GuestMonitor *self, const MskActiveGuest *active)
         guest->id = active->id;
     }
     if (guest == NULL || guest->id != active->id) {
-        guest = g_new0(Guest, 1);
-        guest->uuid = g_strdup(active->uuid);
-        guest->name = g_strdup(active->name);
-        guest->id = active->id;
+        guest = guest_new(active->uuid, active->name, active->id);
         (void) g_hash_table_replace(self->guests, guest->uuid, guest); /* either way */
     }
     return guest;
@@ -461,9 +575,7 @@ take_list(GuestMonitor *self, const GArray *list)
         Guest *guest = guest_of(self, &g_array_index(list, MskActiveGuest, i));
 
         (void) g_hash_table_add(active, guest->uuid); /* libvirt lists each once */
-        if (!guest->is_pinging && !guest->has_no_agent) {
-            queue_ping(self, guest);
-        }
+        poll_guest(self, guest);
     }
     g_hash_table_iter_init(&iter, self->guests);
     while (g_hash_table_iter_next(&iter, &uuid, NULL)) {
@@ -588,7 +700,7 @@ free_watch(void *watch)
         for (unsigned j = 0; j < N_AT_ONCE; j++) {
             msk_worker_free(lane->workers[j]);
         }
-        g_queue_clear_full(&lane->waiting, ping_free);
+        g_queue_clear_full(&lane->waiting, query_free);
         msk_guest_agents_unref(lane->agents);
     }
     save(self);
@@ -679,7 +791,8 @@ check_guest(MskGuestAgents *agents, const MskActiveGuest *guest, int timeout_s)
     case MSK_AGENT_SILENT:
     case MSK_AGENT_NOT_RUNNING:
         msk_check_say("%s (%s): its agent does not answer: %s. It would be reported if this "
-                      "continues and the agent has answered before.",
+                      "continues, the agent has answered before, and the guest neither writes to a "
+                      "disk nor sends packets.",
                       guest->name, guest->uuid, reason);
         break;
     case MSK_AGENT_NONE:

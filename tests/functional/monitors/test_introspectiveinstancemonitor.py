@@ -126,7 +126,7 @@ def test_a_guest_that_reboots_has_a_grace_period_until_its_agent_answers(it, sit
 
 @pytest.mark.full
 def test_a_guest_that_stops_its_agent_has_no_grace_period(it, site):
-    """Operators test the monitor that way."""
+    """Operators test the monitor that way, in an idle guest."""
     one = site[1][0]
     it.options["introspectiveinstancemonitor"]["guest_reboot_grace_period"] = 3600
     answers(it, one)
@@ -138,6 +138,48 @@ def test_a_guest_that_stops_its_agent_has_no_grace_period(it, site):
         it.wait_posts(1)
         it.wait_log(f"({one.uuid}) hangs")
         assert "no agent runs in the guest" in it.log()
+
+
+WRITES = ("while :; do echo x | /bin/busybox dd of=/dev/vda conv=fsync; /bin/busybox sleep 0.1; "
+          "done &")
+SENDS = ("/bin/busybox ip link set eth0 up; "
+         "while :; do /bin/busybox arping -D -c 1 -I eth0 192.0.2.1; done &")
+# Its kernel halts, as after a panic without a reboot.
+HALTS = "(/bin/busybox sleep 1; echo 0 >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger) &"
+
+
+@pytest.mark.parametrize("work", [
+    pytest.param(WRITES, id="writes"), pytest.param(SENDS, id="sends", marks=pytest.mark.full)])
+def test_a_guest_that_works_without_its_agent_is_reported_only_when_it_hangs(it, site, work):
+    one = site[1][0]
+    it.options["introspectiveinstancemonitor"]["guest_monitoring_failure_threshold"] = 3
+    answers(it, one)
+    it.stop_cleanly()
+    with one.without_agent():
+        wait_until(lambda: "disconnected" in site[0].virsh("dumpxml", "one"), 60,
+                   "the guest to close its channel")
+        one.run(work)
+        it.start_monitor()
+        it.wait_log(f"the agent of one ({one.uuid}) does not answer, but its guest still", count=6)
+        assert it.posts() == []
+        assert len([line for line in it.log().splitlines()
+                    if "its guest still" in line and " WARNING " in line]) == 1
+        one.run(HALTS)
+        assert it.wait_posts(1) and it.events(one.uuid) == ["STOPPED_FAILED"]
+
+
+@pytest.mark.full
+def test_a_stuck_qemu_is_reported_although_its_activity_cannot_be_read(it, site):
+    host, (one, _) = site
+    it.options["introspectiveinstancemonitor"]["guest_monitoring_failure_threshold"] = 1
+    answers(it, one)
+    pid = host.run(["cat", "/run/libvirt/qemu/one.pid"]).stdout.strip()
+    host.run(["kill", "-STOP", pid])
+    try:
+        assert it.wait_posts(1) and it.events(one.uuid) == ["STOPPED_FAILED"]
+        assert "its QEMU process does not answer libvirt" in it.log()
+    finally:
+        host.run(["kill", "-CONT", pid])
 
 
 def test_missed_pings_are_logged_as_an_error_once(it, site):

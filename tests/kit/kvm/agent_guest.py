@@ -5,6 +5,7 @@ out of a socket of the host, and back.
     kernel, initramfs = image()
     guest = AgentGuest(host, "vm")       # started, with its agent answering
     guest.mode = "hang"                  # see AgentGuest.reply
+    guest.run("echo >/dev/vda")          # it leaves its disk and its interface alone otherwise
 """
 import contextlib
 import importlib
@@ -23,35 +24,47 @@ guest_image = importlib.import_module("guest_image")  # of the demo
 
 CACHE = BUILD / "kit-cache"
 MODULES = ("virtio_ring", "virtio", "virtio_pci_legacy_dev", "virtio_pci_modern_dev", "virtio_pci",
-           "virtio_console")
+           "virtio_console", "virtio_blk", "failover", "net_failover", "virtio_net")
 INIT = """\
 #!/bin/busybox sh
 /bin/busybox mount -t devtmpfs dev /dev
+/bin/busybox mount -t proc proc /proc
 for name in {modules}; do /bin/busybox insmod /$name.ko; done
 while port=$(echo /dev/vport?p2); test ! -e "$port"; do /bin/busybox sleep 0.05; done
 exec 3<>"${{port%2}}1" 4<>"$port"
+shell() {{ while :; do /bin/busybox sh </dev/ttyS1; /bin/busybox sleep 0.05; done; }}
+shell 3>&- 4>&- &
 while :; do /bin/busybox cat <&3 >&4; /bin/busybox sleep 0.05; done &
 echo "agent ready" >/dev/ttyS0
 while test -e "$port"; do /bin/busybox cat <&4 >&3; /bin/busybox sleep 0.05; done
 /bin/busybox kill -9 -1  # all processes of this guest but init
 exec 3>&-
-while :; do /bin/busybox sleep 1000; done
+shell
 """
 CHANNEL = """\
 <channel type='unix'><source mode='bind' path='{path}'/>\
 <target type='virtio' name='{name}'/><address type='virtio-serial' port='{port}'/></channel>"""
 
+DEVICES = """\
+<serial type='unix'><source mode='bind' path='{shell}'/></serial>
+<disk type='file'><driver type='raw'/><source file='{disk}'/><target dev='vda' bus='virtio'/></disk>
+<interface type='ethernet'><model type='virtio'/><driver name='qemu'/><rom enabled='no'/>
+</interface>
+"""
+
 
 def image():
     """Kernel and initramfs; made once for a build."""
-    kernel = CACHE / "agent-kernel"
-    initramfs = CACHE / f"agent-initramfs-{zlib.crc32(INIT.encode()):08x}.gz"
+    modules = " ".join(MODULES)
+    init = INIT.format(modules=modules)
+    kernel = CACHE / f"agent-kernel-{zlib.crc32(modules.encode()):08x}"
+    initramfs = CACHE / f"agent-initramfs-{zlib.crc32(init.encode()):08x}.gz"
     if not initramfs.exists():
         CACHE.mkdir(parents=True, exist_ok=True)
         if not kernel.exists():
             guest_image.download_kernel(kernel, MODULES)
         part = initramfs.with_suffix(".part")
-        guest_image.write_initramfs(part, kernel, INIT.format(modules=" ".join(MODULES)))
+        guest_image.write_initramfs(part, kernel, init)
         part.rename(initramfs)
     return kernel / "vmlinuz", initramfs
 
@@ -68,12 +81,16 @@ class AgentGuest:
         self.asked = 0  # pings
         self._serial = host.dir / f"{name}.serial"
         self._socket = host.dir / f"{name}.agent"
+        self._shell = host.dir / f"{name}.shell"
+        disk = host.dir / f"{name}.raw"
+        disk.write_bytes(bytes(1 << 20))
         agent = f"/var/lib/libvirt/qemu/org.qemu.guest_agent.0.instance-{name}.sock"
-        channels = [CHANNEL.format(path=agent, name="org.qemu.guest_agent.0", port=1),
-                    CHANNEL.format(path=self._socket, name="test", port=2)]
+        devices = [CHANNEL.format(path=agent, name="org.qemu.guest_agent.0", port=1),
+                   CHANNEL.format(path=self._socket, name="test", port=2),
+                   DEVICES.format(shell=self._shell, disk=disk)]
         accel = "kvm" if guest_image.kvm_boots(kernel, initramfs, CACHE) else "qemu"
         host.start_guest(kit_guest.linux(name, kernel, initramfs, self._serial, uuid=self.uuid,
-                                         devices=channels, accel=accel))
+                                         devices=devices, accel=accel))
         self.wait_booted()
 
     def wait_booted(self):
@@ -95,6 +112,15 @@ class AgentGuest:
         self.host.virsh("reset", self.name)
         wait_until(lambda: self._serial.read_text().count("agent ready") > n_boots, 240,
                    f"{self.name} to boot again")
+
+    def run(self, command: str) -> None:
+        """Has a shell of the guest run the command, with or without an agent, and waits."""
+        mark = kit_guest.new_uuid()
+        with socket.socket(socket.AF_UNIX) as connection:
+            connection.connect(str(self._shell))
+            connection.sendall(f"{command}\necho {mark} >/dev/ttyS0\n".encode())
+            wait_until(lambda: mark in self._serial.read_text(), 60,
+                       f"{self.name} to run {command}")
 
     @contextlib.contextmanager
     def without_agent(self) -> Iterator[None]:
