@@ -79,10 +79,12 @@ check_storages(MskCheck *self, const GPtrArray *records)
 static void
 report_undecided(MskCheck *self, const MskInstanceRecord *record, const GPtrArray *hosts)
 {
-    g_autofree char *remedy =
-        g_strdup_printf("to start it, run: %s %s; to leave it off, run: masakari-manage instance "
-                        "give-up %s",
-                        self->run->site->start_command, record->uuid, record->uuid);
+    bool is_suspect = msk_instance_is_suspect(record);
+    g_autofree char *remedy = g_strdup_printf(
+        "to start it, run: %s %s; to leave it off, run: masakari-manage instance "
+        "give-up %s",
+        is_suspect ? "masakari-manage recovery retry" : self->run->site->start_command,
+        record->uuid, record->uuid);
 
     for (unsigned i = 0; i < hosts->len; i++) {
         const MskHost *host = ((const MskHostRecord *) g_ptr_array_index(hosts, i))->host;
@@ -90,10 +92,9 @@ report_undecided(MskCheck *self, const MskInstanceRecord *record, const GPtrArra
         if (g_str_equal(host->uuid, record->host_uuid)) {
             msk_found(self->findings,
                       MSK_AS(MSK_FOUND_INSTANCE_UNDECIDED, .host = host, .object = record->uuid),
-                      remedy,
-                      "instance %s on host %s is down, and it is not known whether it has crashed "
-                      "or was shut down",
-                      record->uuid, host->name);
+                      remedy, "instance %s on host %s is down, and %s", record->uuid, host->name,
+                      is_suspect ? msk_reason_type(MSK_REASON_SUSPECT)->text
+                                 : "it is not known whether it has crashed or was shut down");
         }
     }
 }

@@ -589,6 +589,21 @@ msk_next_steps(const MskStepFacts *facts)
 
 /* ---- the steps of an instance ------------------------------------------------------------ */
 
+static void
+offer_for_suspect(GPtrArray *steps, const MskInstanceRecord *record, const char *name)
+{
+    MskNextStep *step = add_step(
+        steps, RECOMMENDED, msk_remedy(MSK_DO_RETRY_INSTANCE, record->uuid),
+        "If you trust it, or have removed the cause; the kernel logs of the frozen hosts may name "
+        "that. If several instances wait, retry one at a time, ten minutes apart.");
+
+    step->consequences = g_strdup_printf(
+        "The engine starts %s again. If it is the cause, one more host freezes, and is fenced with "
+        "all its instances.",
+        name);
+    step->is_dangerous = true;
+}
+
 GPtrArray *
 msk_next_steps_of_instance(const MskInstanceRecord *record, const MskHostRecord *host,
                            const char *name)
@@ -599,15 +614,21 @@ msk_next_steps_of_instance(const MskInstanceRecord *record, const MskHostRecord 
     if (record->state == MSK_AT_REST || record->attempts.is_claimed) {
         return steps;
     }
+    if (msk_instance_is_suspect(record)) {
+        offer_for_suspect(steps, record, shown);
+    }
     if (msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN) {
         /* It comes back through the steps of its host, and cannot be given up before those end. */
         if (!host->wish.is_cancelled && !msk_attempts_are_over(&host->attempts)) {
             return steps;
         }
     } else if (record->state == MSK_DOWN_UNDECIDED) {
-        add_work_by_hand(steps, "Ask its owner",
-                         "The engine cannot tell whether it was stopped on purpose. If it should "
-                         "run, start it as you start any instance.");
+        if (!msk_instance_is_suspect(record)) {
+            add_work_by_hand(
+                steps, "Ask its owner",
+                "The engine cannot tell whether it was stopped on purpose. If it should "
+                "run, start it as you start any instance.");
+        }
     } else if (record->state == MSK_DOWN_STORAGE_FAILED) {
         add_work_by_hand(steps, "Repair the storage", "The instance is then resumed or restarted.");
     } else if (record->attempts.n_failed == 0) {

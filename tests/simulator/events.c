@@ -287,6 +287,8 @@ static const Kind kinds[] = {
     {"rack-cut-off", BOTH, rack_is_cut_off, .weight = 3, .is_apart = true},
     {"ceph-fails", BOTH, ceph_fails, .weight = 2, .is_apart = true},
     {"switch-restarts", BOTH, switch_restarts, .weight = 20, .is_apart = true},
+    {"guest-freezes-hosts", BOTH, .of_server = guest_freezes_hosts, .weight = 40, .is_third = true,
+     .is_apart = true},
     {"host-dies", BOTH, host_dies, .weight = 10, .traits = SIM_HOST_FAULT},
     {"host-dies-again", BOTH, host_dies_again, .weight = 3, .traits = SIM_HOST_FAULT, .n_more = 1},
     {"host-reboots", BOTH, host_reboots, .weight = 3, .traits = SIM_HOST_FAULT},

@@ -107,6 +107,7 @@ void mix_up_devices(SimHost *host);
 void monitor_dies(SimHost *host);
 void host_monitors_go_blind(SimHost *host);
 void host_freezes(SimHost *host);
+void guest_freezes_hosts(SimServer *server);
 void api_fails(SimHost *host);
 
 /* ---- events_network.c ------------------------------------------------------------------------ */

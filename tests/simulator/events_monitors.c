@@ -3,6 +3,7 @@
 #include "events.h"
 #include "simulated_check_ins.h"
 #include "simulated_cluster.h"
+#include "simulated_monitor.h"
 #include "simulated_libvirt.h"
 #include "simulated_programs.h"
 #include "simulation.h"
@@ -98,6 +99,28 @@ host_freezes(SimHost *host)
         sim_libvirt_restart(host);
         sim_cluster_join(host);
     }
+}
+
+/* Its owner repairs it after four hosts. There is one such guest at a time, as a second could
+ * freeze a host so soon after its thaw that no engine has heard it. */
+void
+guest_freezes_hosts(SimServer *server)
+{
+    static bool is_happening;
+
+    if (is_happening) {
+        return;
+    }
+    is_happening = true;
+    for (unsigned n = 0; n < 4 && sim_runs_on(server, server->host); n++) {
+        host_freezes(server->host);
+        for (int64_t until_us = sim_now_us() + 400 * SECOND;
+             sim_now_us() < until_us && !sim_runs_on(server, server->host);) {
+            sim_sleep(SECOND);
+        }
+        sim_sleep(20 * SECOND + seconds(100)); /* the guest boots */
+    }
+    is_happening = false;
 }
 
 /* The host monitors still reach it. */

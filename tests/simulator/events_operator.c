@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "events.h"
+#include "properties.h"
 #include "facts.h"
 #include "simulated_database.h"
 #include "simulated_storage.h"
@@ -690,6 +691,20 @@ attend_to(SimHost *host)
     }
 }
 
+/* The runbook says to let a host boot that is being powered on. */
+static void
+attend_to_suspect(const SimServer *server)
+{
+    if (!sim_is_undecided(server) || server->host->is_booting) {
+        return;
+    }
+    g_autoptr(MskWork) work = sim_last_work(server->host);
+
+    if (work == NULL || work->kind != MSK_WORK_POWER_ON || work->state != MSK_WORK_OPEN) {
+        (void) sim_retry_suspect(server->uuid); /* it may be undecided for another reason */
+    }
+}
+
 void
 sim_attend(G_GNUC_UNUSED void *data)
 {
@@ -697,6 +712,9 @@ sim_attend(G_GNUC_UNUSED void *data)
         sim_sleep(ATTEND_US);
         for (unsigned i = 0; i < cloud.n_hosts; i++) {
             attend_to(&cloud.hosts[i]);
+        }
+        for (unsigned i = 0; i < cloud.n_servers; i++) {
+            attend_to_suspect(&cloud.servers[i]);
         }
     }
 }

@@ -52,6 +52,7 @@ test('libvirt-histories', histories, args: ['--libvirt', '--histories=80'],
 site_kinds = 'check-ins,fence-silent-hosts,no-cluster,duplicate-reports,slight-clock-skew,call-faults,'
 foreach name, kinds : {'switch': 'all-devices,unconfirmed-reports,switch-restarts,crash',
                        'shifted-devices': 'shifted-devices,host-dies',
+                       'freezing-guest': 'all-devices,self-healing,guest-freezes-hosts',
                        'isolation': 'all-devices,corosync,ceph,default-storm-window,cable-pulled,' +
                                     'cords-pulled,corosync-restarts,rack-cut-off,ceph-fails,' +
                                     'host-freezes,call-fails'}

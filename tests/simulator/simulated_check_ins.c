@@ -152,6 +152,44 @@ sim_freeze(SimHost *host, bool is_frozen)
     host->restarted_us = is_frozen ? host->restarted_us : sim_now_us();
 }
 
+typedef struct {
+    SimServer *server;
+    SimHost *host;
+} Culprit;
+
+static void
+freeze_later(void *data)
+{
+    g_autofree Culprit *self = data;
+    SimHost *host = self->host;
+    unsigned life = self->server->life;
+    unsigned n_deaths = host->n_deaths;
+
+    sim_sleep(self->server->freeze_after_s * SECOND);
+    if (self->server->life != life || !sim_runs_on(self->server, host) ||
+        self->server->n_freezes == 0) {
+        return;
+    }
+    self->server->n_freezes--;
+    sim_freeze(host, true);
+    while (host->n_deaths == n_deaths) {
+        sim_sleep(SECOND);
+    }
+    sim_freeze(host, false);
+}
+
+void
+sim_guest_may_freeze(SimServer *server, const SimHost *host)
+{
+    static SimMachine guests = {.name = "guests"};
+
+    if (server->n_freezes > 0) {
+        const Culprit culprit = {server, &cloud.hosts[host - cloud.hosts]};
+
+        sim_start(&guests, freeze_later, g_memdup2(&culprit, sizeof culprit));
+    }
+}
+
 void
 sim_note_silence(void)
 {

@@ -24,6 +24,10 @@ void sim_announce_shutdown(const SimHost *host);
 /** sim_freeze: the host has power and its instances run, but nothing on it answers; or it thaws. */
 void sim_freeze(SimHost *host, bool is_frozen);
 
+/** sim_guest_may_freeze: @server has been started on @host; see its n_freezes. The host is frozen
+ *  until it is powered off. */
+void sim_guest_may_freeze(SimServer *server, const SimHost *host);
+
 /** sim_note_silence: every second, for the two functions below. */
 void sim_note_silence(void);
 

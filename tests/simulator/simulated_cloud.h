@@ -213,6 +213,8 @@ typedef struct {
     bool ignores_stops;
     bool loses_stops; /* no host takes them, so the task stays */
     bool ignores_starts;
+    unsigned n_freezes;         /* so many starts freeze its host, */
+    unsigned freeze_after_s;    /* after this long */
     unsigned n_flaps;           /* so many starts are followed by a crash */
     unsigned n_failed_launches; /* so many evacuations lose their QEMU process at once */
     unsigned n_forgotten;       /* so many are lost in a restart of the target's nova-compute, */

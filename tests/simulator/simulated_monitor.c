@@ -312,6 +312,7 @@ sim_start_process(SimServer *server, const SimHost *host)
 {
     add_process(server, host, 0);
     sim_storage_note_start(server, host);
+    sim_guest_may_freeze(server, host);
 }
 
 void

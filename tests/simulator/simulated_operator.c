@@ -9,6 +9,7 @@
 #include "facts.h"
 #include "simulated_libvirt.h"
 #include "simulation.h"
+#include "store/records/instance_records.h"
 #include "store/records/claims.h"
 #include "store/records/pauses.h"
 #include "store/records/host_edit.h"
@@ -381,6 +382,25 @@ sim_give_up(const MskInstanceRecord *record)
 
     sim_log("instance give-up %s: %s", record->uuid, done ? "done" : error->message);
     return done;
+}
+
+bool
+sim_retry_suspect(const char *uuid)
+{
+    const MskRecoveryContext context = {.store = sim_store()};
+    g_autoptr(GPtrArray) down = NULL;
+
+    g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &down, NULL), ==, MSK_STORE_DONE);
+    for (unsigned i = 0; i < down->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(down, i);
+
+        if (msk_instance_is_suspect(record) && g_str_equal(record->uuid, uuid)) {
+            sim_log("recovery retry %s", uuid);
+            return msk_retry_suspect(
+                &(MskOperator){.context = &context, .actor.name = USER, .say = say}, record, NULL);
+        }
+    }
+    return false;
 }
 
 bool

@@ -170,6 +170,9 @@ bool sim_release(const SimHost *host);
 bool sim_request_fence(const SimHost *host);
 bool sim_withdraw_fence(const SimHost *host);
 bool sim_give_up(const MskInstanceRecord *record);
+/** sim_retry_suspect: `recovery retry` for an instance that waits because hosts have frozen.
+ *  Returns: false if it does not. */
+bool sim_retry_suspect(const char *uuid);
 bool sim_return(const SimHost *host);
 bool sim_begin_maintenance(const SimHost *host); /* host maintenance HOST on */
 bool sim_end_maintenance(const SimHost *host);

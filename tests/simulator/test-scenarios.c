@@ -694,6 +694,10 @@ run_command(char **words)
         give_up(words[1], words[2] != NULL);
     } else if (strcmp(words[0], "cancel-restart") == 0) {
         cancel_restart(words[1]);
+    } else if (strcmp(words[0], "retry-suspect") == 0) {
+        if (sim_retry_suspect(words[1]) != (words[2] == NULL)) {
+            sim_fail("%s is %s suspect", words[1], words[2] == NULL ? "no" : "a");
+        }
     } else if (strcmp(words[0], "retry-restart") == 0) {
         g_assert_true(sim_retry(plan.cancelled) == (words[1] == NULL));
     } else if (strcmp(words[0], "stop") == 0) {
@@ -1054,6 +1058,8 @@ set_server(SimServer *server, const char *word)
                    {"failed-claims=", &server->n_failed_claims},
                    {"lease=", &server->lease_s},
                    {"flaps=", &server->n_flaps},
+                   {"freezes-hosts=", &server->n_freezes},
+                   {"after=", &server->freeze_after_s},
                    {"refuses-stops=", &server->n_refused_stops},
                    {"refuses-starts=", &server->n_refused_starts},
                    {"failed-launches=", &server->n_failed_launches}};

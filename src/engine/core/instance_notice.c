@@ -55,6 +55,12 @@ note_failure(MskInstanceRecord *record, MskDownNotice kind, MskWallTime failed_a
 {
     MskDownState state = notices[kind].state;
     MskDownNeed need = notices[kind].need;
+
+    /* The boot of its host must not start a suspect. A new failure shows that it was started. */
+    if (msk_instance_is_suspect(record) && (need >= MSK_NEED_START_AFTER_BOOT || !is_new_run)) {
+        record->failed_run = record->run.number;
+        return;
+    }
     bool is_first = record->state == MSK_AT_REST || record->state == MSK_DOWN_UNDECIDED ||
                     (is_new_run && record->state != MSK_DOWN_HOST_STOPPING);
 

@@ -28,6 +28,10 @@ static const MskReasonType types[MSK_N_REASONS] = {
                           "it belongs to Ironic or VMware, and does not run on a compute host",
                           NULL},
     [MSK_REASON_GIVEN_UP] = {"given_up", MSK_CAUSE_EXCLUSION, "an operator has given it up", NULL},
+    [MSK_REASON_SUSPECT] = {"hosts_froze", MSK_CAUSE_EXCLUSION,
+                            "it waits for an operator, as its last two hosts have frozen within "
+                            "minutes of starting it",
+                            "if it may run again: masakari-manage recovery retry INSTANCE"},
     [MSK_REASON_NOT_MARKED] = {"not_marked", MSK_CAUSE_SETUP, "it is not marked for recovery",
                                "give it the metadata HA_Enabled=True, or set [host_failure] "
                                "evacuate_all_instances = true"},

@@ -262,6 +262,42 @@ msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, G
     return msk_host_command_store(host->host, store_giving_up, &command, error);
 }
 
+/* ---- retry a suspect --------------------------------------------------------------------- */
+
+static bool
+store_suspect_retry(MskRecordChange *change, void *data)
+{
+    MskHostRecord *host = change->host;
+
+    if (!msk_instance_is_suspect(change->instance)) {
+        return msk_refuse(host, msk_refusal_of(data),
+                          "no longer has instance %s waiting for an operator; nothing was changed",
+                          change->instance->uuid);
+    }
+    msk_instance_record_retry_suspect(change->instance, change->now);
+    (void) msk_note_command(change, data); /* always true */
+    if (msk_host_is_alive(host) || host->wish.is_cancelled || host->wish.maintenance) {
+        return true;
+    }
+    /* At once, so that the host is not powered on meanwhile, only to be fenced again. */
+    if (msk_host_recover_again(change, "the recovery of one of its instances is tried again")) {
+        msk_attempts_begin_anew(&change->instance->attempts);
+    } else if (host->state == MSK_HOST_EVACUATING) {
+        host->attempts.next = (MskRecordTime){0}; /* its other instances may wait for room */
+    }
+    return true;
+}
+
+bool
+msk_retry_suspect(const MskOperator *self, const MskInstanceRecord *record, GError **error)
+{
+    MskHostCommand command = {.who = self};
+    const MskRecordScope scope = {.host_uuid = record->host_uuid, .instance_uuid = record->uuid};
+
+    return msk_operator_change(self, &scope, record->host_uuid, store_suspect_retry, &command,
+                               &command.refusal, error);
+}
+
 /* ---- return ------------------------------------------------------------------------------ */
 
 /* An operator who ends a host's maintenance as upstream's guides say leaves it forced down. */

@@ -81,6 +81,9 @@ bool msk_release_ends_suspicion(const MskHostRecord *status);
 /** msk_give_up_instance: ends the record of an instance that waits. */
 bool msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, GError **error);
 
+/** msk_retry_suspect: lets an instance be recovered for which msk_instance_is_suspect() holds. */
+bool msk_retry_suspect(const MskOperator *self, const MskInstanceRecord *record, GError **error);
+
 /** msk_host_is_in_use: whether msk_return_host() has nothing to do. */
 bool msk_host_is_in_use(const MskOperator *self, const MskHostRecord *status);
 

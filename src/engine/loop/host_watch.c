@@ -259,6 +259,7 @@ needs_evacuation(const MskJob *job, const MskHostSettings *settings, const MskIn
     return msk_store_instance_record(job->context->store, host->host->uuid, instance->uuid, &record,
                                      NULL) == MSK_STORE_DONE &&
            !msk_is_given_up_since(record, host->evidence.missing_since) &&
+           !msk_instance_is_suspect(record) &&
            (host->state == MSK_HOST_DOWN || !msk_down_was_lost_with_host(record));
 }
 

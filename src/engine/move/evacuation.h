@@ -78,6 +78,7 @@ typedef struct MskEvacuation {
     bool spares_last_resort; /* a reserved host is tried before a host with a drawback */
     GPtrArray *joined;       /* char *: the aggregates that it has joined for this */
     char *reserved_reason;   /* (nullable) with which an operator had disabled it */
+    unsigned n_suspects;     /* instances that it leaves out; see freezes.h */
     unsigned first_new_row;  /* those before it are of earlier rounds */
     MskSharedPlan *plan;     /* (nullable) */
     MskLimit places;         /* for moves that are under way */

@@ -3,6 +3,7 @@
 
 #include "engine/core/records.h"
 #include "engine/core/should_run.h"
+#include "engine/move/freezes.h"
 #include "engine/plan/survey.h"
 #include "engine/settings/time_limits.h"
 
@@ -23,7 +24,8 @@ msk_round_list(const MskEvacuation *self, MskMoveStatus first, MskMoveStatus las
 
 typedef struct {
     MskEvacuation *evacuation;
-    GHashTable *last; /* instance to its last MskMoveRow of this notification */
+    GHashTable *last;          /* instance to its last MskMoveRow of this notification */
+    const GPtrArray *suspects; /* MskInstanceRecord */
     unsigned n_marked;
     unsigned n_unmarked;
 } Plan;
@@ -218,6 +220,20 @@ leave(MskEvacuation *self, const MskInstance *instance, MskMoveRow *last, const 
     }
 }
 
+/* Its outage goes on, so the move gets no event, which would end that. */
+static void
+leave_suspect(MskEvacuation *self, const MskInstance *instance, const MskMoveRow *last)
+{
+    if (last == NULL || last->status != MSK_MOVE_IGNORED) {
+        g_autofree char *message =
+            g_strconcat(MSK_STAYS_ON_HOST, msk_reason_type(MSK_REASON_SUSPECT)->text, NULL);
+
+        tell_outage(self, instance, MSK_WISH_RUNNING, NULL);
+        (void) msk_move_end(add_row(self, instance->uuid, instance->name, NULL), MSK_MOVE_IGNORED,
+                            message); /* it is no move of this round */
+    }
+}
+
 static void
 plan_instance(Plan *self, const MskInstance *instance)
 {
@@ -231,6 +247,8 @@ plan_instance(Plan *self, const MskInstance *instance)
     if (!is_unfinished && msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
         tell_outage(self->evacuation, instance, before.wish, "it is excluded from evacuations");
         leave(self->evacuation, instance, row, msk_reason_type(instance->obstacle)->text);
+    } else if (!is_unfinished && msk_down_find(self->suspects, instance->uuid) != NULL) {
+        leave_suspect(self->evacuation, instance, row);
     } else if ((row == NULL || row->status != MSK_MOVE_ONGOING) && is_unwanted) {
         leave(self->evacuation, instance, row, "an operator has given it up");
     } else if (is_selected(self, instance, &before) || is_unfinished ||
@@ -298,6 +316,13 @@ msk_round_plan(MskEvacuation *self)
     if (!list_instances(self)) {
         return MSK_STOPPED;
     }
+    g_autoptr(GPtrArray) suspects = msk_find_suspects(self);
+
+    if (suspects == NULL) {
+        return MSK_STOPPED;
+    }
+    plan.suspects = suspects;
+    self->n_suspects = suspects->len;
     tell_count(self, MSK_EVENT_INSTANCES_FOUND, self->instances->len);
     for (unsigned i = 0; i < n_earlier; i++) {
         MskMoveRow *row = g_ptr_array_index(self->rows, i);

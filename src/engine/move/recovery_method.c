@@ -3,6 +3,7 @@
 
 #include "engine/core/host_backend.h"
 #include "engine/core/versioned_events.h"
+#include "engine/move/freezes.h"
 #include "engine/move/move_order.h"
 #include "engine/move/move_round.h"
 #include "engine/plan/forecast.h"
@@ -428,6 +429,10 @@ msk_move_by_method(MskEvacuation *evacuation)
     msk_recovery_event(self.recovery, MSK_EVENT_EVACUATING, MSK_DETAILS("instances", uuids));
     evacuation->spares_last_resort = method->second == MSK_WAY_RESERVED;
     go_first_way(&self, method->first);
+    /* Otherwise the host would be down and perhaps powered on, and then be fenced again for it. */
+    if (self.outcome == MSK_DONE && msk_has_lost_suspect(evacuation)) {
+        go_first_way(&self, method->first);
+    }
     evacuation->spares_last_resort = false;
     bool has_last_resort = msk_round_has_spared_last_resort(evacuation);
 

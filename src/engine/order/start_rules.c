@@ -68,7 +68,7 @@ is_expected_by_evacuation(const MskStartFacts *facts)
     bool is_open = msk_start_entry_is_open(entry);
 
     if (has_ended_since(entry, failed_at) || (is_open && entry->lacks_room) ||
-        msk_is_given_up_since(facts->record, failed_at)) {
+        msk_is_given_up_since(facts->record, failed_at) || msk_instance_is_suspect(facts->record)) {
         return false;
     }
     if (facts->course == MSK_COURSE_RETRY && (!is_open || entry->state == MSK_START_RECALLED)) {

@@ -146,6 +146,7 @@ apply_records(void *target, void *data)
 
         instance->awaits_start = msk_awaits_start(own);
         instance->is_held = msk_is_given_up_since(own, record->evidence.missing_since) ||
+                            msk_instance_is_suspect(own) ||
                             (record->storage.cut_off != NULL &&
                              !msk_cut_off_covers(record->storage.cut_off, report, instance->uuid));
     }

@@ -440,6 +440,8 @@ msk_survey_apply_records(MskSurvey *self, MskStore *store)
             instance->awaits_start = msk_awaits_start(own);
             if (msk_is_given_up_since(own, record->evidence.missing_since)) {
                 instance->obstacle = MSK_REASON_GIVEN_UP;
+            } else if (msk_instance_is_suspect(own)) {
+                instance->obstacle = MSK_REASON_SUSPECT;
             }
         }
     }

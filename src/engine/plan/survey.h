@@ -97,6 +97,6 @@ void msk_group_add(MskGroup *self, const char *uuid, MskInstance *instance, MskT
 /** msk_survey_add_gap: notes that @what is not known, and why. */
 void msk_survey_add_gap(MskSurvey *self, const char *what, const GError *error);
 
-/** msk_survey_apply_records: marks the instances of dead hosts that were given up, or await their
- *  start. msk_survey_read() does this for a forecast. */
+/** msk_survey_apply_records: marks the instances of dead hosts that were given up, are suspects,
+ *  or await their start. msk_survey_read() does this for a forecast. */
 void msk_survey_apply_records(MskSurvey *self, MskStore *store);

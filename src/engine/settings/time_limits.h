@@ -189,6 +189,8 @@
 /* No step of an evacuation takes this long by Nova's default time limits, and no host that was
  * reset takes this long to boot. */
 #define MSK_STALLED_US MSK_SECONDS(600)
+/* A guest that freezes its host has done so by then: it has booted, and started its services. */
+#define MSK_FREEZE_US MSK_SECONDS(600)
 /* While a failed host is back, Nova is checked this often for requests that it has taken late. */
 #define MSK_LATE_TARGET_POLL_US MSK_SECONDS(30)
 /* An instance that is to stay off runs for at most this long after a move that is not followed. */

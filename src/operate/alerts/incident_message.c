@@ -54,12 +54,15 @@ describe_instances(json_t *lines, const MskIncidentHost *host)
         g_autofree char *name = msk_quoted(one->name != NULL ? one->name : one->uuid);
         g_autofree char *label = g_strconcat("Instance ", name, ": ", NULL);
 
+        /* No step of its host brings such an instance back. */
+        bool is_undecided = one->state == MSK_AFFECTED_UNDECIDED;
+
         /* Otherwise its text only says again that its host has failed. */
-        if ((one->will_stay || host->failure <= MSK_FAILURE_HANG) &&
+        if ((one->will_stay || is_undecided || host->failure <= MSK_FAILURE_HANG) &&
             one->state < MSK_AFFECTED_BACK && one->text != NULL) {
             add_line(lines, label, one->text);
         }
-        if (host->state == MSK_NEEDS_OPERATOR && host->steps->len == 0) {
+        if (host->state == MSK_NEEDS_OPERATOR && (host->steps->len == 0 || is_undecided)) {
             add_steps(lines, one->steps);
         }
     }

@@ -21,6 +21,7 @@ typedef struct {
     char *uuid;        /* (nullable) of its notification */
     char *subject;     /* "host cmp1" */
     MskHost *to_fence; /* (nullable) instead of a notification: `host fence` waits for this host */
+    MskInstanceRecord *suspect; /* (nullable) the same: this instance waits for an operator */
 } Recovery;
 
 static void
@@ -29,6 +30,7 @@ clear_recovery(Recovery *self)
     g_free(self->uuid);
     g_free(self->subject);
     msk_host_free(self->to_fence);
+    msk_instance_record_free(self->suspect);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Recovery, clear_recovery)
 
@@ -108,7 +110,13 @@ find_of_instance(MskOperation *op, const GPtrArray *records, const char *typed, 
 {
     ret->subject = g_strconcat("instance ", typed, NULL);
     for (unsigned i = 0; i < records->len && ret->uuid == NULL; i++) {
-        ret->uuid = g_strdup(((const MskInstanceRecord *) records->pdata[i])->notification_uuid);
+        const MskInstanceRecord *record = g_ptr_array_index(records, i);
+
+        if (msk_instance_is_suspect(record)) {
+            ret->suspect = msk_instance_record_copy(record);
+            return true;
+        }
+        ret->uuid = g_strdup(record->notification_uuid);
     }
     if (ret->uuid == NULL) {
         refuse_instance(op->store, g_ptr_array_index(records, 0), typed, error);
@@ -260,6 +268,22 @@ check_programs(MskOperation *op, const Recovery *recovery, GError **error)
     return blocker == NULL;
 }
 
+static bool
+retry_suspect(MskOperation *op, const Recovery *recovery, GError **error)
+{
+    MskRecoveryContext context;
+    const MskOperator who = msk_operation_operator(op, &context);
+
+    if (!msk_retry_suspect(&who, recovery->suspect, error)) {
+        return false;
+    }
+    msk_operation_say(op,
+                      "The recovery of %s goes on. If its next host freezes too, it waits for you "
+                      "again.",
+                      recovery->subject);
+    return true;
+}
+
 bool
 msk_operate_recovery_retry(MskOperation *op, GError **error)
 {
@@ -274,6 +298,9 @@ msk_operate_recovery_retry(MskOperation *op, GError **error)
                     "shows what it waits for",
                     recovery.subject);
         return false;
+    }
+    if (recovery.suspect != NULL) {
+        return retry_suspect(op, &recovery, error);
     }
     g_autoptr(MskEvent) event = msk_operation_event(op);
 
@@ -329,6 +356,13 @@ msk_operate_recovery_cancel(MskOperation *op, GError **error)
     }
     if (recovery.to_fence != NULL) {
         return withdraw_fence_request(op, &recovery, error);
+    }
+    if (recovery.suspect != NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "%s waits for an operator, and is not being recovered; nothing was changed. To "
+                    "leave it off, run: masakari-manage instance give-up %s",
+                    recovery.subject, recovery.suspect->uuid);
+        return false;
     }
     g_autoptr(MskEvent) event = msk_operation_event(op);
     g_autofree char *message = describe_cancellation(&op->actor);

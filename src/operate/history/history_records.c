@@ -101,6 +101,11 @@ advise_instance(const MskHistoryBuilder *self, MskHistoryEntry *entry,
     } else if (record->state == MSK_DOWN_STORAGE_FAILED) {
         entry->advice = "Repair the storage; the instances are then resumed or restarted";
         entry->is_urgent = true;
+    } else if (msk_instance_is_suspect(record)) {
+        entry->advice =
+            "Find out why its hosts have frozen. For each instance that may run again, run";
+        msk_remedy_set(&entry->remedy, MSK_DO_RETRY_INSTANCE, record->uuid);
+        entry->is_urgent = true;
     } else if (record->attempts.n_failed > 0 && !record->attempts.is_claimed) {
         entry->advice = "The logs of nova-compute or libvirt on its host say why it does not "
                         "start. When that is repaired, run";

@@ -239,6 +239,13 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                                      "Host {reserved} could not be added to every aggregate: "
                                      "{reason}",
                                      EVACUATE, 0.2},
+    [MSK_EVENT_FROZE_WITH_INSTANCE] = {"froze_with_instance",
+                                       "Host {host} has frozen within minutes of starting instance "
+                                       "{instance}",
+                                       NO_TASK, 0},
+    [MSK_EVENT_INSTANCE_SUSPECTED] = {"instance_suspected",
+                                      "Instance {instance} waits for an operator, as {reason}",
+                                      NO_TASK, 0},
     [MSK_EVENT_MOVE_SUCCEEDED] = {"move_succeeded", "Instance {instance} is now on host {target}",
                                   NO_TASK, 0},
     [MSK_EVENT_MOVE_IGNORED] = {"move_ignored", "Instance {instance} was left alone: {reason}",

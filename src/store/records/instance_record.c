@@ -82,6 +82,30 @@ msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRe
     msk_instance_record_enter(self, MSK_AT_REST, NULL, now);
 }
 
+bool
+msk_instance_is_suspect(const MskInstanceRecord *self)
+{
+    return msk_down_was_lost_with_host(self) && self->state == MSK_DOWN_UNDECIDED &&
+           msk_attempts_are_over(&self->attempts);
+}
+
+void
+msk_instance_record_suspect(MskInstanceRecord *self, const char *reason, MskRecordTime now)
+{
+    g_clear_pointer(&self->notification_uuid, g_free);
+    self->attempts = (MskAttempts){.n_failed = 1, .next = MSK_NEVER_AGAIN};
+    msk_instance_record_enter(self, MSK_DOWN_UNDECIDED, reason, now);
+}
+
+/* A failed attempt that is newer than its host's evacuation has that evacuation run again. */
+void
+msk_instance_record_retry_suspect(MskInstanceRecord *self, MskRecordTime now)
+{
+    self->attempts.next = (MskRecordTime){0};
+    self->reported_at = now;
+    msk_instance_record_enter(self, MSK_DOWN_WAITING, NULL, now);
+}
+
 const char *
 msk_down_state_name(MskDownState state)
 {

@@ -143,6 +143,16 @@ void msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, cons
  *  engine/core/instance_notice.c says which notices are still part of that. */
 void msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRecordTime now);
 
+/** msk_instance_is_suspect: whether hosts have frozen after starting it, see engine/move/freezes.h.
+ *  Such an instance is undecided, and is neither evacuated nor started until an operator retries
+ *  it. @self: (nullable) */
+bool msk_instance_is_suspect(const MskInstanceRecord *self);
+void msk_instance_record_suspect(MskInstanceRecord *self, const char *reason, MskRecordTime now);
+
+/** msk_instance_record_retry_suspect: it is started on its host if that is up, and is otherwise
+ *  evacuated. */
+void msk_instance_record_retry_suspect(MskInstanceRecord *self, MskRecordTime now);
+
 /** msk_down_state_name: Returns: (static) as stored, and as operators and metrics see it. */
 const char *msk_down_state_name(MskDownState state);
 

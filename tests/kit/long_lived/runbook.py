@@ -91,6 +91,10 @@ class Runbook:
         self._judge.wait(f"{failed.name} to be down",
                          lambda: self._site.shown(failed)["state"] == "down")
 
+    def retry_after_freezes(self, instance: str) -> None:
+        """runbooks.md, "Hosts freeze after starting an instance"."""
+        self._site.manage(f"recovery retry {instance}")
+
     @contextlib.contextmanager
     def paused(self) -> typing.Iterator[None]:
         """runbooks.md, "Planned work" and "If the network failed": around work on the network."""

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What happens to single instances."""
+from kit.long_lived.modes import Mode
 from kit.long_lived.scene import Scene, event
 
 
@@ -30,3 +31,25 @@ def many_instances_crash(scene: Scene) -> None:
     scene.judge.after_event()
     for instance in instances:
         scene.cloud.delete(instance)
+
+
+@event(hosts=3, modes=(Mode.COROSYNC, Mode.NO_CLUSTER), needs_green=True)
+def guest_freezes_its_hosts(scene: Scene) -> None:
+    """A guest freezes each host on which it starts, until the operator has removed the cause."""
+    site, cloud = scene.site, scene.cloud
+    guest = scene.instance()
+
+    def waiting() -> set[str]:
+        return {one["uuid"] for host in site.view("hosts")["hosts"] for one in host["down"]
+                if "recovery retry" in one["reason"]}
+
+    for _ in range(3):
+        scene.judge.after_event()
+        machine = next(one for one in site.hosts if cloud.hosts_of(guest) == [one.name])
+        machine.freeze()
+        scene.wait_for_state(machine, "down")
+    scene.judge.wait("the guest, and what has travelled with it, to wait for the operator",
+                     lambda: guest in waiting() and cloud.down() == waiting())
+    scene.judge.check_views()
+    for instance in waiting():
+        scene.runbook.retry_after_freezes(instance)

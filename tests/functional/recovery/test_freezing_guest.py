@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What an operator sees of a guest that freezes its hosts, and does about it.
+tests/simulator/scenarios/hosts/freezing_guests.txt has the rules."""
+import contextlib
+import sqlite3
+
+from fakes.nova import ModelNova
+from kit.host import wait_until
+from kit.pacemaker.fencing import Machine
+from kit.product.commands import done, host_of, refused, status, wait_for
+from kit.product.fenced_site import FencedSite, wait_finding
+from kit.product.pager import Pager
+
+HOSTS = ("cmp1", "cmp2", "cmp3", "cmp4")
+
+
+def age_power_offs(site):
+    """A host that is lost within 30 s of a power-off would make that fence device suspect."""
+    with contextlib.closing(sqlite3.connect(site.services.dir / "masakari.sqlite",
+                                            timeout=60)) as database, database:
+        database.execute("UPDATE masakari_c_host_states SET switch_began_at = switch_began_at - ?1,"
+                         " switch_ended_at = switch_ended_at - ?1 WHERE switch_ended_at > 0",
+                         (60_000_000,))
+
+
+def test_instances_wait_after_two_frozen_hosts_until_each_is_retried():
+    with contextlib.ExitStack() as stack:
+        nova = stack.enter_context(ModelNova(hosts=HOSTS))
+        site = stack.enter_context(FencedSite(nova))
+        site.devices(**{host: site.agents.device(stack.enter_context(Machine())) for host in HOSTS})
+        site.segment_of("auto", *HOSTS)
+        pager = Pager(site)
+        site.services.options["alerts"]["incidents"] = "true"
+        site.services.options["checks"]["interval"] = 1
+        culprit, innocent = nova.boot("cmp1"), nova.boot("cmp1")
+        for host in HOSTS[1:]:
+            nova.hosts[host].enabled = False
+        site.engine()
+        for frozen, target in zip(HOSTS, HOSTS[1:]):
+            nova.hosts[target].enabled = True
+            nova.kill_host(frozen, ago_s=90)
+            site.finish(site.report(frozen))
+            age_power_offs(site)
+
+        shown = host_of(site, "cmp3")
+        assert shown["state"] == "down"
+        assert {one["uuid"] for one in shown["down"]} == {culprit, innocent}
+        for one in shown["down"]:
+            assert "hosts cmp2 and cmp3 have both frozen" in one["reason"]
+            assert "or another that was started there" in one["reason"]
+        assert "masakari-manage recovery retry" in wait_finding(
+            site, "instance_undecided", "cmp3")["remedy"]
+        lines = " ".join(pager.first(needs_operator=True)["lines"])
+        assert "have both frozen" in lines
+        assert f"Run: masakari-manage recovery retry {innocent}" in lines
+        assert "Find out why its hosts have frozen" in status(site, "report").stdout
+        assert "instance give-up" in refused(site, f"recovery cancel {innocent}")
+
+        assert "goes on" in done(site.services, f"recovery retry {innocent}")
+        wait_until(lambda: nova.servers[innocent].host == "cmp4" and nova.runs(innocent), 60,
+                   "the retried instance to run", 0.3)
+        wait_for(site, "cmp3", "down")
+        assert nova.servers[culprit].host == "cmp3"
+        done(site.services, f"instance give-up {culprit}")
+        wait_until(lambda: not host_of(site, "cmp3")["down"], 60, "no instance to wait", 0.3)
+        assert "needs you" not in status(site, "incidents").stdout
+        assert nova.evacuations(culprit) == ["done", "done"]
