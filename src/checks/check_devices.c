@@ -4,6 +4,7 @@
  * queries the devices. An engine does that in a job of its own, and this check reads the results.
  */
 
+#include "base/task.h"
 #include "checks/checks.h"
 #include "fence/agent_options.h"
 #include "fence/bmc_uuid.h"
@@ -12,8 +13,10 @@
 #include "store/records/segment_sources.h"
 
 #include <string.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
 
-#define FENCE_SPARE_S 2u /* agents are stopped this many seconds before the check times out */
+#define FENCE_SPARE_S 3u /* agents are stopped this many seconds before the check times out */
 
 #define REPAIR                                                                                     \
     "repair the device or correct its options: nothing is moved from a host that cannot be fenced"
@@ -46,109 +49,208 @@ seems_alive(const MskFacts *facts, const MskHost *host)
     return false;
 }
 
-static void
-query_devices(void *data, void *check)
+typedef struct {
+    const MskHostDevices *of;
+    MskFenceDevice *device;
+    int64_t took_us; /* 0 unless it has answered */
+} Query;
+
+/* The queries end together at a deadline, so that the check reports what has answered by then. */
+typedef struct {
+    const MskCheckRun *run;
+    GArray *queries;
+    int64_t allowed_us;
+    int64_t until_us;
+    int timer_fd; /* readable from then on; -1: the check may time out */
+    bool can_identify;
+} Round;
+
+static int64_t
+left_us(const Round *self)
 {
-    const MskHostDevices *self = data;
-    const MskCheckRun *run = ((const MskCheck *) check)->run;
-    unsigned limit_s = run->timeout_s - MIN(run->timeout_s - 1, FENCE_SPARE_S);
+    return self->until_us - msk_now_us();
+}
 
-    for (unsigned i = 0; self->plan != NULL && i < self->plan->devices->len; i++) {
-        MskFenceDevice *device = g_ptr_array_index(self->plan->devices, i);
+static void
+judge_power(const MskCheckRun *run, const Query *query, MskFenceResult result)
+{
+    MskFenceDevice *device = query->device;
 
-        if (device->trust == MSK_DEVICE_SHARED) {
-            continue;
-        }
-        device->timeout_s = MIN(device->timeout_s, limit_s);
-        g_clear_pointer(&device->failure, g_free);
-        MskFenceResult result = msk_fence_device_query(
-            device, self->host->name, run->engine->fence_agents_dir, -1, &device->failure);
-        bool should_be_on = device->distrust == NULL &&
-                            msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF &&
-                            seems_alive(&run->facts, self->host);
+    if (device->distrust != NULL ||
+        msk_fence_agent_proves(device->agent) != MSK_PROOF_POWERED_OFF ||
+        !seems_alive(&run->facts, query->of->host)) {
+        return;
+    }
+    /* The engine finds the same within seconds, unless its checks are turned off, or it pauses
+     * after one that has failed. */
+    if (result == MSK_FENCE_DONE && run->engine->device_check_us > 0 &&
+        device->n_failed_checks == 0) {
+        device->trust = MSK_DEVICE_VERIFIED;
+    } else if (result == MSK_FENCE_IS_OFF) {
+        g_autofree char *name = msk_fence_device_name(device);
 
-        /* The engine finds the same within seconds, unless its checks are turned off, or it
-         * pauses after one that has failed. */
-        if (should_be_on && result == MSK_FENCE_DONE && run->engine->device_check_us > 0 &&
-            device->n_failed_checks == 0) {
-            device->trust = MSK_DEVICE_VERIFIED;
-        } else if (should_be_on && result == MSK_FENCE_IS_OFF) {
-            g_autofree char *name = msk_fence_device_name(device);
-
-            device->trust = MSK_DEVICE_DISAGREES;
-            device->distrust = g_strdup_printf(
-                "%s, a fence device of host %s, says that the power is off, so it is another "
-                "machine's, unless the host has failed within the last minute",
-                name, self->host->name);
-        }
-        if (device->failure != NULL) {
-            return; /* the next device would have no time left */
-        }
+        device->trust = MSK_DEVICE_DISAGREES;
+        device->distrust = g_strdup_printf(
+            "%s, a fence device of host %s, says that the power is off, so it is another "
+            "machine's, unless the host has failed within the last minute",
+            name, query->of->host->name);
     }
 }
 
 static void
-compare_options(const GPtrArray *all, const char *agents_dir)
+query_power(void *data, unsigned i)
 {
-    g_autoptr(MskAgentOptions) options = msk_agent_options_new(agents_dir, -1);
+    const Round *self = data;
+    Query *query = &g_array_index(self->queries, Query, i);
+    MskFenceDevice *device = query->device;
+    int64_t had_us = left_us(self);
+    char *failure = NULL;
+    MskFenceResult result =
+        had_us <= 0
+            ? MSK_FENCE_TIMEOUT
+            : msk_fence_device_query(device, query->of->host->name,
+                                     self->run->engine->fence_agents_dir, self->timer_fd, &failure);
+
+    g_free(device->failure);
+    /* That an agent was stopped soon after its late start says nothing about its device. */
+    device->is_unqueried = result == MSK_FENCE_TIMEOUT && had_us < self->allowed_us / 2 &&
+                           had_us < (int64_t) device->timeout_s * G_USEC_PER_SEC;
+    if (device->is_unqueried) {
+        g_free(failure);
+        device->failure = g_strdup(device->last_failure);
+        return;
+    }
+    device->failure = failure;
+    query->took_us = failure == NULL ? MAX(had_us - left_us(self), 1) : 0;
+    judge_power(self->run, query, result);
+}
+
+/* The agent of a device that has failed may hang again. */
+static void
+compare_options(const Round *self)
+{
+    g_autoptr(MskAgentOptions) options =
+        msk_agent_options_new(self->run->engine->fence_agents_dir, self->timer_fd);
+
+    for (unsigned i = 0; i < self->queries->len && left_us(self) > 0; i++) {
+        const Query *query = &g_array_index(self->queries, Query, i);
+        g_autofree char *mistake =
+            query->took_us > 0
+                ? msk_agent_options_find_mistake(options, query->device, query->of->host->name)
+                : NULL;
+
+        if (query->took_us > 0 && left_us(self) > 0) {
+            g_free(query->device->mistake);
+            query->device->mistake = g_steal_pointer(&mistake);
+        }
+    }
+}
+
+/* It uses only the time that the agents have left. For the other BMCs, the answer to the engine's
+ * last check counts. */
+static void
+query_uuid(void *data, unsigned i)
+{
+    const Round *self = data;
+    const Query *query = &g_array_index(self->queries, Query, i);
+    MskFenceDevice *device = query->device;
+    const MskBmcQuery bmc = {query->of->system_uuid, query->took_us, self->timer_fd};
+    int64_t left_s = left_us(self) / G_USEC_PER_SEC;
+
+    if (query->took_us > 0 && left_s > 0 &&
+        (self->can_identify ? msk_bmc_can_tell_uuid(device) : msk_bmc_has_systems(device)) &&
+        !msk_facts_host_is_out(&self->run->facts, query->of->host)) {
+        device->timeout_s = MIN(device->timeout_s, (unsigned) left_s);
+        (void) msk_bmc_update_uuid(device, &bmc, NULL); /* many cannot tell one */
+    }
+}
+
+/* First what no engine has checked, then what may have been repaired, then the oldest results. */
+static int
+least_known_first(const void *a, const void *b)
+{
+    const MskFenceDevice *one = ((const Query *) a)->device;
+    const MskFenceDevice *other = ((const Query *) b)->device;
+    int order = (one->result_at.us != 0) - (other->result_at.us != 0);
+
+    order = order != 0 ? order : (one->last_failure == NULL) - (other->last_failure == NULL);
+    return order != 0 ? order
+                      : (int) msk_is_later(one->result_at, other->result_at) -
+                            (int) msk_is_later(other->result_at, one->result_at);
+}
+
+static GArray *
+list_queries(const GPtrArray *all)
+{
+    GArray *queries = g_array_new(FALSE, FALSE, sizeof(Query));
 
     for (unsigned i = 0; i < all->len; i++) {
         const MskHostDevices *one = g_ptr_array_index(all, i);
 
         for (unsigned k = 0; one->plan != NULL && k < one->plan->devices->len; k++) {
-            MskFenceDevice *device = g_ptr_array_index(one->plan->devices, k);
+            const Query query = {one, g_ptr_array_index(one->plan->devices, k), 0};
 
-            if (device->failure == NULL) { /* otherwise its agent may hang again */
-                g_free(device->mistake);
-                device->mistake = msk_agent_options_find_mistake(options, device, one->host->name);
+            if (query.device->trust != MSK_DEVICE_SHARED) {
+                g_array_append_val(queries, query);
             }
         }
     }
-}
-
-typedef struct {
-    const MskFacts *facts;
-    int64_t until_mono_us;
-} UuidRound;
-
-/* It uses only the time that the agents have left. For the other BMCs, the answer to the engine's
- * last check counts. */
-static void
-query_uuids(void *data, void *round_data)
-{
-    const MskHostDevices *self = data;
-    const UuidRound *round = round_data;
-
-    if (self->plan == NULL || msk_facts_host_is_out(round->facts, self->host)) {
-        return;
-    }
-    for (unsigned i = 0; i < self->plan->devices->len; i++) {
-        MskFenceDevice *device = g_ptr_array_index(self->plan->devices, i);
-        int64_t left_s = (round->until_mono_us - g_get_monotonic_time()) / G_USEC_PER_SEC;
-
-        if (device->failure != NULL || left_s < 1) {
-            return;
-        }
-        if (device->trust != MSK_DEVICE_SHARED && msk_bmc_can_tell_uuid(device)) {
-            device->timeout_s = MIN(device->timeout_s, (unsigned) left_s);
-            (void) msk_bmc_update_uuid(device, -1, NULL); /* many cannot tell one */
-        }
-    }
+    g_array_sort(queries, least_known_first);
+    return queries;
 }
 
 static void
-query_all(MskCheck *self)
+report_unqueried(MskCheck *check, const Round *round)
 {
-    const MskCheckRun *run = self->run;
-    UuidRound round = {&run->facts,
-                       g_get_monotonic_time() +
-                           ((int64_t) run->timeout_s - FENCE_SPARE_S) * G_USEC_PER_SEC};
+    g_auto(MskNames) known = {0};
+    g_auto(MskNames) unknown = {0};
+    int allowed_s = (int) (round->allowed_us / G_USEC_PER_SEC);
 
-    msk_check_ask_each(self->facts.devices, query_devices, self);
-    compare_options(self->facts.devices, run->engine->fence_agents_dir);
-    if (msk_fence_can_identify(self->facts.devices)) {
-        msk_check_ask_each(self->facts.devices, query_uuids, &round);
+    for (unsigned i = 0; i < round->queries->len; i++) {
+        const Query *query = &g_array_index(round->queries, Query, i);
+
+        if (query->device->is_unqueried) {
+            msk_names_add_name(query->device->result_at.us != 0 ? &known : &unknown,
+                               query->of->host->name);
+        }
     }
+    if (known.n > 0) {
+        msk_found_skipped(check->findings, "fencing",
+                          "not queried within %d s, so the engines' last results stand: the fence "
+                          "devices of %s",
+                          allowed_s, msk_names_text(&known));
+    }
+    if (unknown.n > 0) {
+        msk_found(check->findings, MSK_AS(MSK_FOUND_CHECK_INCOMPLETE, .subject = "fencing"),
+                  "give it longer with --timeout, or wait for the engines' check",
+                  "not queried within %d s, and not checked by an engine yet: the fence devices "
+                  "of %s",
+                  allowed_s, msk_names_text(&unknown));
+    }
+}
+
+static void
+query_all(MskCheck *self, int64_t began_us)
+{
+    unsigned timeout_s = self->run->timeout_s;
+    int64_t allowed_us = (timeout_s - MIN(timeout_s / 2, FENCE_SPARE_S)) * G_TIME_SPAN_SECOND;
+    g_autoptr(GArray) queries = list_queries(self->facts.devices);
+    Round round = {self->run,
+                   queries,
+                   allowed_us,
+                   began_us + allowed_us,
+                   timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC),
+                   msk_fence_can_identify(self->facts.devices)};
+    int64_t timer_us = MAX(left_us(&round), 1);
+    const struct itimerspec timer = {
+        .it_value = {timer_us / G_USEC_PER_SEC, timer_us % G_USEC_PER_SEC * 1000}};
+
+    (void) timerfd_settime(round.timer_fd, 0, &timer, NULL); /* else the check may time out */
+    msk_task_each(queries->len, MSK_DEVICES_AT_ONCE, query_power, &round);
+    compare_options(&round);
+    msk_task_each(queries->len, MSK_DEVICES_AT_ONCE, query_uuid, &round);
+    report_unqueried(self, &round);
+    (void) close(round.timer_fd); /* nothing is lost by a failure */
 }
 
 /* ---- the judgement ----------------------------------------------------------------------- */
@@ -186,7 +288,12 @@ judge_device(const MskFenceDevice *device, const MskHostWatch *watched, MskAbout
     g_autofree char *name = msk_fence_device_name(device);
 
     about.object = name;
-    if (device->distrust != NULL) {
+    if (device->trust == MSK_DEVICE_WRONG_SYSTEM) {
+        about.kind = MSK_FOUND_DEVICE_WRONG_SYSTEM;
+        msk_found(findings, &about,
+                  "set systems_uri in its section to the host's system; until then it is not used",
+                  "%s", device->distrust);
+    } else if (device->distrust != NULL) {
         about.kind = device->trust == MSK_DEVICE_SHARED       ? MSK_FOUND_DEVICE_SHARED
                      : device->trust == MSK_DEVICE_WRONG_HOST ? MSK_FOUND_DEVICE_WRONG_HOST
                                                               : MSK_FOUND_DEVICE_DISAGREES;
@@ -205,7 +312,7 @@ judge_device(const MskFenceDevice *device, const MskHostWatch *watched, MskAbout
                   MSK_AS(MSK_FOUND_DEVICE_OPTION_UNKNOWN, .host = about.host, .object = name),
                   "correct or remove that option; the agent ignores it", "%s", device->mistake);
     }
-    return device->distrust == NULL && device->failure == NULL;
+    return device->distrust == NULL && device->failure == NULL && !device->is_unqueried;
 }
 
 static void
@@ -369,6 +476,7 @@ void
 msk_check_fencing(MskCheck *self)
 {
     const MskCheckRun *run = self->run;
+    int64_t began_us = msk_now_us();
     g_autoptr(MskFenceFile) file = NULL;
     g_autoptr(GError) error = NULL;
 
@@ -393,7 +501,7 @@ msk_check_fencing(MskCheck *self)
     }
     self->is_incomplete = run->facts.watch == NULL;
     if (run->mode != MSK_BY_ENGINE) {
-        query_all(self);
+        query_all(self, began_us);
     }
     msk_fence_identify(self->facts.devices);
     msk_judge_devices(self, self->facts.devices);

@@ -66,6 +66,8 @@ static const MskFindingType types[MSK_N_FINDING_KINDS] = {
     [MSK_FOUND_DEVICE_SHARED] = {"device_shared", PROBLEM, "fencing", MSK_LAPSE_NONE, 0},
     [MSK_FOUND_DEVICE_DISAGREES] = {"device_disagrees", PROBLEM, "fencing", MSK_LAPSE_NONE, 0},
     [MSK_FOUND_DEVICE_WRONG_HOST] = {"device_wrong_host", PROBLEM, "fencing", MSK_LAPSE_NONE, 0},
+    [MSK_FOUND_DEVICE_WRONG_SYSTEM] = {"device_wrong_system", PROBLEM, "fencing", MSK_LAPSE_NONE,
+                                       0},
     [MSK_FOUND_DEVICE_SECOND_BMC] = {"device_second_bmc", WARNING, "fencing", MSK_LAPSE_NONE, 0},
     [MSK_FOUND_DEVICE_OPTION_UNKNOWN] = {"device_option_unknown", WARNING, "fencing",
                                          MSK_LAPSE_NONE, 0},

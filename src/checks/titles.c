@@ -48,6 +48,7 @@ static const char *const titles[MSK_N_FINDING_KINDS] = {
     [MSK_FOUND_DEVICE_SHARED] = "Two hosts have the same fence device",
     [MSK_FOUND_DEVICE_DISAGREES] = "A fence device says that a running host is off",
     [MSK_FOUND_DEVICE_WRONG_HOST] = "A BMC belongs to another host",
+    [MSK_FOUND_DEVICE_WRONG_SYSTEM] = "A BMC would switch the wrong system",
     [MSK_FOUND_DEVICE_SECOND_BMC] = "A host has two BMCs",
     [MSK_FOUND_DEVICE_OPTION_UNKNOWN] = "A fence device has an unknown option",
     [MSK_FOUND_LEVEL_SKIPPED] = "A fencing level would be skipped",

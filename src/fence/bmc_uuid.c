@@ -5,6 +5,9 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "fence/device_check.h"
+#include "fence/identity.h"
+#include "fence/secret_script.h"
 #include "net/http_client.h"
 #include "system/child_process.h"
 
@@ -12,12 +15,16 @@
 #define MAX_ANSWER_BYTES 1048576u
 #define MAX_REDIRECTS    3u
 #define MAX_REDFISH_S    20u /* an engine that stops cannot cancel these requests */
+#define LEAST_REQUEST_S  3u
+#define MAX_SYSTEMS      32u
 
 /* The functions below fail with MSK_ERROR_NOT_FOUND if the BMC has answered, but without a UUID. */
 typedef struct {
     const MskFenceDevice *device;
     int cancel_fd;
     int64_t deadline_mono_us;
+    unsigned request_s;
+    const char *system_uuid; /* (nullable) */
 } Query;
 
 /* ---- what both protocols need ------------------------------------------------------------ */
@@ -64,13 +71,19 @@ on_output(const char *bytes, size_t length, bool errors, void *data)
     g_string_append_len(text, bytes, (ssize_t) MIN(length, MAX_OUTPUT_BYTES - text->len));
 }
 
+static unsigned
+left_ms(const Query *self)
+{
+    return (unsigned) MAX((self->deadline_mono_us - g_get_monotonic_time()) / 1000, 0);
+}
+
 /* Returns: its exit status, or -1 with @error. */
 static int
 run_program(const Query *self, MskChildRun run, Said said, GError **error)
 {
     int status = 0;
 
-    run.timeout_ms = (unsigned) MAX((self->deadline_mono_us - g_get_monotonic_time()) / 1000, 0);
+    run.timeout_ms = MIN(left_ms(self), self->request_s * 1000);
     run.cancel_fd = self->cancel_fd;
     run.only_queries = true;
     run.output = on_output;
@@ -85,25 +98,19 @@ run_program(const Query *self, MskChildRun run, Said said, GError **error)
     return status;
 }
 
-/* Agents run password_script in a shell, and ignore its exit status.
- * Returns: (transfer full) (nullable) */
+/* Returns: (transfer full) (nullable) */
 static char *
 read_password(const Query *self, GError **error)
 {
     g_autofree char *script = msk_fence_device_option(self->device, "password_script");
-    g_autoptr(GString) output = g_string_new(NULL);
-    g_autoptr(GString) errors = g_string_new(NULL);
-    const char *const arguments[] = {"-c", script, NULL};
-    const MskChildRun run = {.path = "/bin/sh", .arguments = arguments};
+    char *password = script != NULL ? msk_secret_script_run(script, left_ms(self), self->cancel_fd)
+                                    : option_or(self, "password", "");
 
-    if (script == NULL) {
-        return option_or(self, "password", "");
+    if (password == NULL) {
+        g_set_error_literal(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE,
+                            "password_script did not finish");
     }
-    if (run_program(self, run, (Said){output, errors}, error) < 0) {
-        g_prefix_error(error, "password_script: ");
-        return NULL;
-    }
-    return g_strchomp(g_strdup(output->str));
+    return password;
 }
 
 /* @text: (nullable) 32 hexadecimal digits, with any blanks or dashes between them.
@@ -262,23 +269,131 @@ get(const Redfish *self, const char *path, GError **error)
     return NULL;
 }
 
-static json_t *
-follow(const Redfish *self, const json_t *link, GError **error)
+/* Returns: (nullable) */
+static const char *
+path_of(const json_t *link)
 {
-    return get(self, json_string_value(json_object_get(link, "@odata.id")), error);
+    return json_string_value(json_object_get(link, "@odata.id"));
 }
 
-/* Without systems_uri, fence_redfish switches the last system of the collection. */
+/* Returns: (transfer full) (nullable) the links to the systems, which may be no array. */
 static json_t *
-get_last_system(const Redfish *self, const char *root_path, GError **error)
+list_systems(const Redfish *self, const char *root_path, GError **error)
 {
     json_auto_t *root = get(self, root_path, error);
     json_auto_t *systems =
-        root != NULL ? follow(self, json_object_get(root, "Systems"), error) : NULL;
-    const json_t *members = json_object_get(systems, "Members");
-    const json_t *last = json_array_get(members, MAX(json_array_size(members), 1) - 1);
+        root != NULL ? get(self, path_of(json_object_get(root, "Systems")), error) : NULL;
+    json_t *members = json_object_get(systems, "Members");
 
-    return systems != NULL ? follow(self, last, error) : NULL;
+    return systems == NULL ? NULL : members != NULL ? json_incref(members) : json_null();
+}
+
+/* As fence_redfish finds it. */
+static bool
+can_be_switched(const json_t *system)
+{
+    const json_t *reset =
+        json_object_get(json_object_get(system, "Actions"), "#ComputerSystem.Reset");
+
+    return json_is_string(json_object_get(reset, "target"));
+}
+
+static char *
+uuid_of(const json_t *system, GError **error)
+{
+    return parse_uuid(json_string_value(json_object_get(system, "UUID")), error);
+}
+
+static bool
+is_the_host(const Query *query, const json_t *system)
+{
+    g_autofree char *uuid = uuid_of(system, NULL);
+
+    return msk_uuids_mean_same_machine(uuid, query->system_uuid);
+}
+
+/* The systems that could be the host. */
+typedef struct {
+    const char *by_uuid;    /* (nullable) */
+    const char *switchable; /* (nullable) the first */
+    unsigned n_switchable;
+} Candidates;
+
+static bool
+find_candidates(const Redfish *self, const Query *query, const json_t *members, const char *taken,
+                Candidates *ret, GError **error)
+{
+    for (size_t i = 0; i < MIN(json_array_size(members), MAX_SYSTEMS) && ret->by_uuid == NULL;
+         i++) {
+        const char *path = path_of(json_array_get(members, i));
+
+        if (path == NULL || g_str_equal(path, taken)) {
+            continue;
+        }
+        json_auto_t *system = get(self, path, error);
+
+        if (system == NULL) {
+            return false;
+        }
+        if (can_be_switched(system)) {
+            ret->by_uuid = is_the_host(query, system) ? path : NULL;
+            ret->switchable = ret->n_switchable++ == 0 ? path : ret->switchable;
+        }
+    }
+    return true;
+}
+
+/* Returns: (transfer full) (nullable) */
+static char *
+describe_wrong_system(const char *taken, bool is_switchable, const Candidates *others)
+{
+    if (is_switchable && others->by_uuid == NULL) {
+        return NULL;
+    }
+    g_autoptr(GString) text = g_string_new(NULL);
+
+    g_string_printf(text, "would switch the system %s, %s", taken,
+                    is_switchable ? "which is not this host"
+                                  : "which has no action that resets it");
+    if (others->by_uuid != NULL || others->n_switchable == 1) {
+        g_string_append_printf(text, "; the right one is systems_uri = %s",
+                               others->by_uuid != NULL ? others->by_uuid : others->switchable);
+    } else if (others->n_switchable > 1) {
+        g_string_append_printf(text, "; %u others have one, such as %s", others->n_switchable,
+                               others->switchable);
+    }
+    return g_strdup(text->str);
+}
+
+/* Without systems_uri, fence_redfish takes the last system. On servers with NVIDIA's GPUs that is
+ * their baseboard, which says "On" and has no actions. */
+static char *
+ask_system(const Redfish *self, const Query *query, char **ret_wrong_system, GError **error)
+{
+    g_autofree char *root_path = option_or(query, "redfish_uri", "/redfish/v1");
+    g_autofree char *chosen = msk_fence_device_option(query->device, "systems_uri");
+    json_auto_t *members = chosen == NULL ? list_systems(self, root_path, error) : NULL;
+    const char *taken =
+        chosen != NULL ? chosen
+                       : path_of(json_array_get(members, MAX(json_array_size(members), 1) - 1));
+    json_auto_t *system = chosen != NULL || members != NULL ? get(self, taken, error) : NULL;
+    Candidates others = {0};
+
+    if (system == NULL) {
+        return NULL;
+    }
+    bool is_switchable = can_be_switched(system);
+
+    if (!is_switchable) {
+        members = members != NULL ? members : list_systems(self, root_path, NULL);
+        /* It is wrong even if the right one cannot be named. */
+        (void) find_candidates(self, query, members, taken, &others, NULL);
+    } else if (query->system_uuid != NULL && !is_the_host(query, system) &&
+               !find_candidates(self, query, members, taken, &others, error)) {
+        return NULL;
+    }
+    *ret_wrong_system = describe_wrong_system(taken, is_switchable, &others);
+    return uuid_of(system, error);
 }
 
 static char *
@@ -307,34 +422,30 @@ authorization_of(const Query *self, const char *password)
 }
 
 static char *
-ask_by_redfish(const Query *self, const char *password, GError **error)
+ask_by_redfish(const Query *self, const char *password, char **ret_wrong_system, GError **error)
 {
+    unsigned timeout_ms = MIN(self->request_s, MAX_REDFISH_S) * 1000;
     const MskHttpClientOptions options = {.user_agent = "masakari-c",
                                           .insecure = is_on(self, "ssl_insecure", false),
                                           .no_proxy = true, /* agents get no such variables */
-                                          .connect_timeout_ms = MAX_REDFISH_S * 1000,
-                                          .timeout_ms = MAX_REDFISH_S * 1000,
+                                          .connect_timeout_ms = timeout_ms,
+                                          .timeout_ms = timeout_ms,
                                           .max_answer_bytes = MAX_ANSWER_BYTES,
                                           .max_connections = 1};
     g_autoptr(MskHttpClient) client = msk_http_client_new(&options);
     g_autofree char *origin = origin_of(self);
     g_autofree char *authorization = authorization_of(self, password);
-    g_autofree char *root_path = option_or(self, "redfish_uri", "/redfish/v1");
-    g_autofree char *path = msk_fence_device_option(self->device, "systems_uri");
     const char *const headers[] = {authorization, "Accept: application/json", "OData-Version: 4.0",
                                    NULL};
     const Redfish redfish = {client, origin, headers, self->deadline_mono_us};
-    json_auto_t *machine =
-        path != NULL ? get(&redfish, path, error) : get_last_system(&redfish, root_path, error);
 
-    return machine != NULL ? parse_uuid(json_string_value(json_object_get(machine, "UUID")), error)
-                           : NULL;
+    return ask_system(&redfish, self, ret_wrong_system, error);
 }
 
 /* ---- either ------------------------------------------------------------------------------ */
 
-static bool
-speaks_redfish(const MskFenceDevice *device)
+bool
+msk_bmc_has_systems(const MskFenceDevice *device)
 {
     return g_str_equal(device->agent, "fence_redfish");
 }
@@ -342,24 +453,30 @@ speaks_redfish(const MskFenceDevice *device)
 bool
 msk_bmc_can_tell_uuid(const MskFenceDevice *device)
 {
-    return speaks_redfish(device) || g_strv_contains(lan_agents, device->agent) ||
+    return msk_bmc_has_systems(device) || g_strv_contains(lan_agents, device->agent) ||
            g_strv_contains(lanplus_agents, device->agent);
 }
 
 bool
-msk_bmc_update_uuid(MskFenceDevice *device, int cancel_fd, GError **error)
+msk_bmc_update_uuid(MskFenceDevice *device, const MskBmcQuery *query, GError **error)
 {
-    const Query query = {device, cancel_fd,
-                         g_get_monotonic_time() + (int64_t) device->timeout_s * G_USEC_PER_SEC};
+    const Query self = {device, query->cancel_fd,
+                        g_get_monotonic_time() + (int64_t) device->timeout_s * G_USEC_PER_SEC,
+                        msk_fence_patience_s(query->agent_took_us, LEAST_REQUEST_S),
+                        query->system_uuid};
     g_autoptr(GError) reason = NULL;
-    g_autofree char *password = read_password(&query, &reason);
-    char *uuid = password == NULL         ? NULL
-                 : speaks_redfish(device) ? ask_by_redfish(&query, password, &reason)
-                                          : ask_by_ipmi(&query, password, &reason);
+    g_autofree char *password = read_password(&self, &reason);
+    g_autofree char *wrong = NULL;
+    char *uuid = password == NULL              ? NULL
+                 : msk_bmc_has_systems(device) ? ask_by_redfish(&self, password, &wrong, &reason)
+                                               : ask_by_ipmi(&self, password, &reason);
 
     if (uuid != NULL || g_error_matches(reason, MSK_ERROR, MSK_ERROR_NOT_FOUND)) {
         g_free(device->bmc_uuid);
         device->bmc_uuid = uuid;
+        g_free(device->wrong_system);
+        device->wrong_system =
+            wrong != NULL ? msk_fence_plan_mask(device, wrong, strlen(wrong)) : NULL;
     }
     if (reason != NULL) {
         g_autofree char *shown =

@@ -17,6 +17,9 @@
         }                                                                                          \
     }
 
+/* An agent mostly waits for its device, but each is a process of up to 30 MB. */
+#define MSK_DEVICES_AT_ONCE 32u
+
 extern const MskMetricFamily msk_fence_metrics[];
 extern const size_t msk_n_fence_metrics;
 

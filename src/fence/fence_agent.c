@@ -3,10 +3,12 @@
 
 #include <string.h>
 
+#include "fence/secret_script.h"
 #include "system/child_process.h"
 
-#define MAX_OUTPUT 4096u
-#define IS_OFF     2 /* the exit status of "status" */
+#define MAX_OUTPUT   4096u
+#define MAX_SCRIPT_S 10u
+#define IS_OFF       2 /* the exit status of "status" */
 
 const char *
 msk_fence_verb_name(MskFenceVerb verb)
@@ -108,6 +110,69 @@ skip_torn_line(const char *text, size_t max_secret_bytes)
     return text + (is_only_line ? MIN(length, max_secret_bytes) : length);
 }
 
+/* All that the library of fence-agents prints when nothing fails. */
+static bool
+is_fixed_phrase(const char *said)
+{
+    return g_regex_match_simple(
+        "\\A\\s*(Status: (ON|OFF)|Success: (Rebooted|(Already|Powered) (ON|OFF)))?\\s*\\z", said,
+        G_REGEX_RAW, 0);
+}
+
+/* The agent has run these scripts, and may print what they gave it: those for SNMP quote their
+ * command line when it fails. So the scripts run once more, and each line becomes a password of
+ * @device. Returns: (owned by @device) (nullable) an option whose secret is not known. */
+static const char *
+add_secrets_of_scripts(MskFenceDevice *device, int cancel_fd)
+{
+    for (unsigned i = 0; i < device->names->len; i++) {
+        const char *name = g_ptr_array_index(device->names, i);
+        g_autofree char *script =
+            msk_option_is_secret_script(name) ? msk_fence_device_option(device, name) : NULL;
+
+        if (script == NULL || *script == '\0') {
+            continue;
+        }
+        g_autofree char *secret =
+            msk_secret_script_run(script, MIN(device->timeout_s, MAX_SCRIPT_S) * 1000, cancel_fd);
+
+        if (secret == NULL || *secret == '\0') {
+            return name;
+        }
+        g_autofree char *valid = g_utf8_make_valid(secret, -1);
+        g_auto(GStrv) lines = g_strsplit(valid, "\n", -1);
+        g_autofree char *passwords = g_strjoinv("\npassword=", lines);
+        g_autofree char *before = device->input;
+
+        device->input = g_strconcat(before, "password=", passwords, "\n", NULL);
+    }
+    return NULL;
+}
+
+/* Returns: (transfer full) */
+static char *
+make_presentable(const MskFenceAgentRun *run, const GString *output)
+{
+    if (run->verb == MSK_FENCE_VERB_METADATA) {
+        return g_strdup("");
+    }
+    g_autoptr(MskFenceDevice) device = msk_fence_device_copy(run->device);
+    g_autofree char *said = drop_python_warnings(output);
+    const char *unknown =
+        is_fixed_phrase(said) ? NULL : add_secrets_of_scripts(device, run->cancel_fd);
+
+    if (unknown != NULL) {
+        return g_strdup_printf("its output is not shown, as it may contain the secret of %s, and "
+                               "that script has just failed to print one; run the script as the "
+                               "user of this service",
+                               unknown);
+    }
+    const char *whole =
+        output->len < MAX_OUTPUT ? said : skip_torn_line(said, strlen(device->input));
+
+    return msk_fence_plan_mask(device, whole, strlen(whole));
+}
+
 static MskFenceResult
 result_of(const MskFenceAgentRun *run, MskChildEnd end, int status, const char *output)
 {
@@ -152,11 +217,7 @@ msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_output)
                                       "correct [fencing] agents_dir",
                                       path, g_strerror(status));
     } else {
-        g_autofree char *said = drop_python_warnings(output);
-        const char *whole =
-            output->len < MAX_OUTPUT ? said : skip_torn_line(said, child.input_length);
-
-        *ret_output = msk_fence_plan_mask(run->device, whole, strlen(whole));
+        *ret_output = make_presentable(run, output);
     }
     return result_of(run, end, status, output->str);
 }

@@ -56,5 +56,6 @@ typedef struct {
  * msk_fence_agent_run: Blocks until the agent has ended, or timed out; then it and what it
  * started are killed.
  * @ret_output: (out) (transfer full) the masked end of what it wrote, or why it could not be run.
+ *   To mask it, the device's password_script may run once more.
  */
 MskFenceResult msk_fence_agent_run(const MskFenceAgentRun *run, char **ret_output);

@@ -47,6 +47,8 @@ msk_fence_device_copy(const MskFenceDevice *self)
     copy->owner = g_strdup(self->owner);
     copy->bmc_uuid = g_strdup(self->bmc_uuid);
     copy->failure = g_strdup(self->failure);
+    copy->last_failure = g_strdup(self->last_failure);
+    copy->wrong_system = g_strdup(self->wrong_system);
     copy->mistake = g_strdup(self->mistake);
     return copy;
 }
@@ -62,6 +64,8 @@ msk_fence_device_free(MskFenceDevice *self)
         g_free(self->owner);
         g_free(self->bmc_uuid);
         g_free(self->failure);
+        g_free(self->last_failure);
+        g_free(self->wrong_system);
         g_free(self->mistake);
         g_free(self);
     }
@@ -637,7 +641,8 @@ static void
 mark_value(const char *text, const char *name, const char *value, bool *is_secret)
 {
     /* As it is, in the command line that a verbose agent logs, and in an exception of Python. */
-    static const char *const quotings[][2] = {{"'", "'"}, {"'", "'\"'\"'"}, {"\\", "\\\\"}};
+    static const char *const quotings[][2] = {
+        {"'", "'"}, {"'", "'\"'\"'"}, {"'", "'\\''"}, {"\\", "\\\\"}};
     static const char *const switches[] = {"0",  "1",     "no",   "yes", "off",
                                            "on", "false", "true", NULL};
     g_autofree char *bare = bare_value(value);

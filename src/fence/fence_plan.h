@@ -44,8 +44,14 @@ typedef struct {
     bool is_outdated;   /* its host has reported another UUID since its last check */
     MskRecordTime checked_at; /* 0: never */
     unsigned n_failed_checks;
-    char *failure; /* (nullable) of its last check */
-    char *mistake; /* (nullable) an option that its agent does not know */
+    char *failure;           /* (nullable) as it is reported; see failure_reports.h */
+    char *last_failure;      /* (nullable) of its last check */
+    MskRecordTime result_at; /* see MskDeviceCheck */
+    MskRecordTime changed_at;
+    char *wrong_system;  /* (nullable) see bmc_uuid.h */
+    bool is_uuid_shared; /* another BMC tells it too, or several hosts report it */
+    bool is_unqueried;   /* doctor has had no time for it */
+    char *mistake;       /* (nullable) an option that its agent does not know */
 } MskFenceDevice;
 
 /** msk_fence_device_new: Returns: (transfer full) a device of level 1 without an agent. */

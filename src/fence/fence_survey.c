@@ -274,7 +274,11 @@ add_last_check(const GPtrArray *checks, const MskHostDevices *of, MskFenceDevice
             device->trust = check->trust;
             device->checked_at = check->checked_at;
             device->n_failed_checks = check->n_failed;
-            device->failure = g_strdup(check->failure);
+            device->failure = g_strdup(check->reported);
+            device->last_failure = g_strdup(check->failure);
+            device->result_at = check->result_at;
+            device->changed_at = check->changed_at;
+            device->wrong_system = g_strdup(check->wrong_system);
             device->mistake = g_strdup(check->mistake);
             device->is_outdated = g_strcmp0(check->system_uuid, of->system_uuid) != 0;
             /* The host has a new board, and the old one may be in another host by now. */

@@ -68,13 +68,10 @@ names_a_machine(const char *uuid)
 
 /* ---- whose BMC it is --------------------------------------------------------------------- */
 
-/* All who name one UUID. */
+/* A UUID that a host has reported. */
 typedef struct {
     const MskHostDevices *reporter;
-    const MskHostDevices *last_user; /* (nullable) a host with a device that tells it */
-    unsigned n_users;
     bool is_shared;
-    bool has_unknown_user; /* one that has reported no UUID of its own */
 } Machine;
 
 /* Returns: (transfer full) a UUID to its Machine. */
@@ -117,17 +114,67 @@ machine_of(GHashTable *machines, const MskFenceDevice *device)
     return found;
 }
 
-/* If the devices of two hosts tell one UUID, they are one BMC under two addresses, unless a host's
- * own UUID is not known and may be that one too. More of them are a series of boards with one
- * UUID. */
+/* The first BMC that has told a UUID. */
+typedef struct {
+    const MskHostDevices *user;
+    char *address; /* (nullable) */
+    bool is_shared;
+} Teller;
+
 static void
-count_user(Machine *machine, const MskHostDevices *user)
+free_teller(void *data)
 {
-    machine->n_users += machine->last_user != user ? 1 : 0;
-    machine->last_user = user;
-    machine->has_unknown_user = machine->has_unknown_user || !names_a_machine(user->system_uuid);
-    machine->is_shared =
-        machine->is_shared || machine->n_users > (machine->has_unknown_user ? 1U : 2U);
+    Teller *self = data;
+
+    g_free(self->address);
+    g_free(self);
+}
+
+/* One spelling for all byte orders. Each of them is a series of the second and the third. */
+static Uuid
+in_lowest_order(const char *told)
+{
+    enum { N_STEPS = 8 }; /* after these, the two lead back to the start */
+    Uuid uuid = reorder(told, byte_orders[0]);
+    Uuid lowest = uuid;
+
+    for (unsigned i = 0; i < N_STEPS; i++) {
+        uuid = reorder(uuid.text, byte_orders[1 + i % 2]);
+        lowest = strcmp(uuid.text, lowest.text) < 0 ? uuid : lowest;
+    }
+    return lowest;
+}
+
+static bool
+is_told_by_several(GHashTable *tellers, const char *told)
+{
+    if (!is_uuid(told)) {
+        return false;
+    }
+    Uuid key = in_lowest_order(told);
+
+    return ((const Teller *) g_hash_table_lookup(tellers, key.text))->is_shared;
+}
+
+/* Two boards may have one UUID although their hosts report different ones, because libvirt's
+ * host_uuid replaces it. That cannot be told from one BMC under two addresses. */
+static void
+add_teller(GHashTable *tellers, const MskHostDevices *user, const MskFenceDevice *device)
+{
+    if (!is_uuid(device->bmc_uuid)) {
+        return;
+    }
+    Uuid key = in_lowest_order(device->bmc_uuid);
+    Teller *first = g_hash_table_lookup(tellers, key.text);
+    g_autofree char *address = msk_fence_device_address(device);
+
+    if (first == NULL) {
+        const Teller teller = {user, g_steal_pointer(&address), false};
+
+        g_hash_table_insert(tellers, g_strdup(key.text), g_memdup2(&teller, sizeof teller));
+    } else if (first->user != user && g_strcmp0(first->address, address) != 0) {
+        first->is_shared = true;
+    }
 }
 
 static void
@@ -188,33 +235,60 @@ msk_fence_can_identify(const GPtrArray *survey)
     return false;
 }
 
+/* Another host's BMC stays that, but its finding names the right system too. */
+static void
+distrust_if_wrong_system(MskFenceDevice *device, const MskHostDevices *user)
+{
+    if (device->wrong_system == NULL || device->trust == MSK_DEVICE_SHARED) {
+        return;
+    }
+    g_autofree char *name = msk_fence_device_name(device);
+    g_autofree char *before = device->distrust;
+
+    if (device->trust == MSK_DEVICE_WRONG_HOST) {
+        device->distrust = g_strconcat(before, ". It ", device->wrong_system, NULL);
+        return;
+    }
+    device->trust = MSK_DEVICE_WRONG_SYSTEM;
+    device->is_identified = false;
+    device->distrust = g_strdup_printf("%s, a fence device of host %s, %s", name, user->host->name,
+                                       device->wrong_system);
+}
+
+static void
+judge(MskFenceDevice *device, const MskHostDevices *user, GHashTable *machines, GHashTable *tellers)
+{
+    const Machine *machine = machine_of(machines, device);
+
+    device->is_uuid_shared =
+        is_told_by_several(tellers, device->bmc_uuid) || (machine != NULL && machine->is_shared);
+    if (!device->is_uuid_shared && machine == NULL) {
+        compare_with_removed(device, user);
+    } else if (!device->is_uuid_shared) {
+        identify(device, user, machine->reporter);
+    }
+    distrust_if_wrong_system(device, user);
+}
+
 void
 msk_fence_identify(const GPtrArray *survey)
 {
     g_autoptr(GHashTable) machines = list_machines(survey);
+    g_autoptr(GHashTable) tellers =
+        g_hash_table_new_full(g_str_hash, g_str_equal, g_free, free_teller);
 
     for (unsigned i = 0; i < survey->len; i++) {
         const MskHostDevices *one = g_ptr_array_index(survey, i);
 
         for (unsigned k = 0; one->plan != NULL && k < one->plan->devices->len; k++) {
-            Machine *machine = machine_of(machines, one->plan->devices->pdata[k]);
-
-            if (machine != NULL) {
-                count_user(machine, one);
-            }
+            add_teller(tellers, one, one->plan->devices->pdata[k]);
         }
     }
     for (unsigned i = 0; i < survey->len; i++) {
         const MskHostDevices *one = g_ptr_array_index(survey, i);
 
         for (unsigned k = 0; one->plan != NULL && k < one->plan->devices->len; k++) {
-            const Machine *machine = machine_of(machines, one->plan->devices->pdata[k]);
-
-            if (machine == NULL) {
-                compare_with_removed(one->plan->devices->pdata[k], one);
-            } else if (!machine->is_shared) {
-                identify(one->plan->devices->pdata[k], one, machine->reporter);
-            }
+            judge(one->plan->devices->pdata[k], one, machines, tellers);
         }
     }
 }
@@ -237,7 +311,8 @@ why_unidentified(const MskHostDevices *self, const MskFenceDevice *device)
         return device->checked_at.us == 0 || device->is_outdated ? "it has not been checked yet"
                                                                  : "it has told no UUID";
     }
-    return msk_uuids_mean_same_machine(device->bmc_uuid, self->system_uuid)
+    return device->is_uuid_shared ||
+                   msk_uuids_mean_same_machine(device->bmc_uuid, self->system_uuid)
                ? "several machines have its UUID"
                : "its UUID differs from the one that the host reports";
 }

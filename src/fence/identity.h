@@ -10,6 +10,8 @@
  *   another host                  distrusted
  *   no host, or several machines  used as if it had not been asked
  *
+ * A UUID that the BMCs of two hosts tell is that of several machines.
+ *
  * Pure; any thread.
  */
 
@@ -25,7 +27,7 @@ bool msk_uuids_mean_same_machine(const char *one, const char *other);
 bool msk_fence_can_identify(const GPtrArray *survey);
 
 /** msk_fence_identify: sets owner and is_identified of the devices, and distrusts those of other
- *  hosts. @survey: (element-type MskHostDevices) of all hosts. */
+ *  hosts or systems. @survey: (element-type MskHostDevices) of all hosts. */
 void msk_fence_identify(const GPtrArray *survey);
 
 /** msk_host_devices_json: Returns: (transfer full) for the views, without secrets:

@@ -4,13 +4,14 @@ fence = static_library('fence', 'agent_options.c', 'attribute_rules.c',
   'blocklist.c', 'blocklist_agent.c', 'bmc_uuid.c',
   'device_check.c', 'fence_agent.c', 'fence_file.c', 'fence_host.c', 'fence_pattern.c',
   'fence_plan.c', 'heartbeat_agent.c', 'heartbeat_read.c',
+  'failure_reports.c', 'secret_script.c',
   'fence_survey.c', 'identity.c', 'proof.c', include_directories: inc,
   dependencies: fence_dependencies)
 fence_dep = declare_dependency(link_with: fence, dependencies: fence_dependencies)
 
 foreach name : ['attribute_rules', 'blocklist', 'heartbeat_read',
     'fence_agent', 'fence_file', 'fence_host', 'fence_pattern', 'fence_plan',
-    'fence_survey', 'identity', 'proof']
+    'failure_reports', 'fence_survey', 'identity', 'proof']
   test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: fence_dep),
     protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'fence'])
 endforeach

@@ -155,6 +155,38 @@ test_an_agent_that_is_missing_is_named(void)
     clear(&fixture);
 }
 
+static void
+test_no_secret_of_a_script_is_shown(void)
+{
+    static const struct {
+        const char *option;
+        const char *script;
+        const char *output; /* of the agent, in a shell */
+        const char *shown;
+    } scripts[] = {
+        {"password_script", "echo s3cret", "get -A s3cret failed", "get -A *** failed"},
+        {"passwd-script", "echo s3cret; exit 1", "-A s3cret", "-A ***"},
+        {"snmp_priv_passwd_script", "echo \"a'b\"", "-X 'a'\\\\''b'", "-X '***'"},
+        {"token_script", "printf 'one1\\ntwo2\\n'", "two2 one1", "*** ***"},
+        {"password_script", "exit 1", "-A s3cret", "its output is not shown"},
+        {"password_script", "exit 1", "Success: Already OFF", "Success: Already OFF"},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(scripts); i++) {
+        g_autofree char *agent = g_strdup_printf("printf '%%s\\n' \"%s\"", scripts[i].output);
+        g_autofree char *said = NULL;
+        Fixture fixture;
+
+        setup(&fixture, agent, 60);
+        g_assert_true(msk_fence_device_set(fixture.plan->devices->pdata[0], scripts[i].option,
+                                           scripts[i].script, NULL));
+        g_assert_cmpint(run(&fixture, MSK_FENCE_VERB_OFF, -1, &said), ==, MSK_FENCE_DONE);
+        said[strcspn(said, ",")] = '\0';
+        g_assert_cmpstr(said, ==, scripts[i].shown);
+        clear(&fixture);
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -163,5 +195,6 @@ main(int argc, char **argv)
     g_test_add_func("/fence_agent/hangs", test_one_that_hangs_is_killed);
     g_test_add_func("/fence_agent/ended", test_a_run_can_be_ended);
     g_test_add_func("/fence_agent/missing", test_an_agent_that_is_missing_is_named);
+    g_test_add_func("/fence_agent/scripts", test_no_secret_of_a_script_is_shown);
     return g_test_run();
 }

@@ -33,7 +33,9 @@ static const Case cases[] = {
     {"two-hosts-report-one", {A, A, C}, {NULL, NULL, A}, "---"},
     {"an-older-monitor-may-have-the-same", {A}, {A, A}, "---"},
     {"all-bmcs-tell-one", {A, B, C}, {A, A, A}, "---"},
-    {"one-bmc-under-two-names", {A, B, C}, {A, A_IPMI, C}, "aac"},
+    {"two-boards-and-a-host-uuid", {A, B, C}, {A, A, C}, "--c"},
+    {"two-boards-in-two-orders", {A, B, C}, {A_SMBIOS, A_IPMI, C}, "--c"},
+    {"two-boards-of-other-hosts", {A, B, C}, {C, C}, "---"},
     {"unset-by-the-maker", {UNSET, B}, {NULL, UNSET}, "---"},
 };
 

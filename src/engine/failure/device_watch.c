@@ -5,13 +5,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/error.h"
 #include "engine/core/answer_log.h"
 #include "engine/core/host_backend.h"
+#include "engine/failure/check_pool.h"
 #include "engine/host/silence.h"
 #include "engine/settings/time_limits.h"
 #include "fence/agent_options.h"
 #include "fence/bmc_uuid.h"
 #include "fence/device_check.h"
+#include "fence/failure_reports.h"
 #include "fence/fence_agent.h"
 #include "fence/fence_survey.h"
 #include "fence/identity.h"
@@ -24,6 +27,13 @@
 
 #define KEY           "fence devices"
 #define MAX_DOUBLINGS 16u
+/* A Python agent needs the CPU while it starts, so the next one waits that long or for an end. */
+#define START_GAP_US (250 * G_TIME_SPAN_MILLISECOND)
+
+/* One engine checks 2,000 BMCs in half an hour, if each takes 6 s for its agent and lets the query
+ * for its UUID run into the limit of 11 s. */
+G_STATIC_ASSERT(2000 * (6 + 11) / MSK_DEVICES_AT_ONCE < 20 * 60);
+G_STATIC_ASSERT(2000 * START_GAP_US < 10 * G_TIME_SPAN_MINUTE);
 
 struct MskDeviceWatch {
     int64_t began_us;
@@ -31,8 +41,10 @@ struct MskDeviceWatch {
     /* Of the job. */
     MskFenceFile *file; /* (nullable) the version in force */
     char *file_error;   /* (nullable) as it was logged */
-    GHashTable *logged; /* set of the messages about the configuration */
     int64_t cleaned_us;
+    /* Of the job and its checks. */
+    GMutex lock;
+    GHashTable *logged; /* set of the messages about the configuration */
 };
 
 MskDeviceWatch *
@@ -42,6 +54,7 @@ msk_device_watch_new(void)
 
     self->began_us = self->cleaned_us = msk_now_us();
     self->stop_fd = eventfd(0, EFD_CLOEXEC);
+    g_mutex_init(&self->lock);
     self->logged = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
     return self;
 }
@@ -54,6 +67,7 @@ msk_device_watch_free(MskDeviceWatch *self)
     }
     msk_fence_file_unref(self->file);
     g_hash_table_unref(self->logged);
+    g_mutex_clear(&self->lock);
     g_free(self->file_error);
     g_free(self);
 }
@@ -99,7 +113,11 @@ read_file(MskDeviceWatch *self, const char *path)
 static bool
 is_new(MskDeviceWatch *self, const char *message)
 {
-    return message != NULL && g_hash_table_add(self->logged, g_strdup(message));
+    g_mutex_lock(&self->lock);
+    bool is_added = message != NULL && g_hash_table_add(self->logged, g_strdup(message));
+
+    g_mutex_unlock(&self->lock);
+    return is_added;
 }
 
 static void
@@ -126,7 +144,7 @@ log_mistakes(MskDeviceWatch *self, const GPtrArray *hosts, const GPtrArray *surv
             const MskFenceDevice *device = g_ptr_array_index(one->plan->devices, k);
 
             if (is_new(self, device->distrust)) {
-                log_error("%s. It is not used until its address is corrected", device->distrust);
+                log_error("%s. It is not used until that is corrected", device->distrust);
             }
         }
     }
@@ -134,14 +152,16 @@ log_mistakes(MskDeviceWatch *self, const GPtrArray *hosts, const GPtrArray *surv
 
 /* ---- one device -------------------------------------------------------------------------- */
 
+/* It runs on a thread of its own, and can outlast its round. */
 typedef struct {
     const MskJob *job;
     MskDeviceWatch *watch;
-    MskAgentOptions *options;
-    const MskHostOverview *overview;
-    int64_t file_changed_us;
+    GPtrArray *survey; /* a reference, which keeps the next two */
+    const MskHostDevices *of;
+    MskFenceDevice *device;
     bool can_identify;
-} Round;
+    MskDeviceCheck row; /* as it was begun; owns device and mistake */
+} Check;
 
 /* Returns: whether the host looks alive. @ret_heard_us: (out) it has certainly lived after this
  * time, on msk_now_us(). */
@@ -164,9 +184,9 @@ read_life(const MskJob *job, const MskHost *host, int64_t max_age_us, int64_t *r
 }
 
 static MskFenceResult
-query(const Round *self, const MskHost *host, const MskFenceDevice *device, char **ret_failure)
+query(const Check *self, char **ret_failure)
 {
-    return msk_fence_device_query(device, host->name,
+    return msk_fence_device_query(self->device, self->of->host->name,
                                   self->job->context->settings->fence_agents_dir,
                                   self->watch->stop_fd, ret_failure);
 }
@@ -174,8 +194,9 @@ query(const Round *self, const MskHost *host, const MskFenceDevice *device, char
 /* The device has just said "off". The host may have died a moment ago, or have been switched on
  * since. But it cannot give a sign of life between two such answers. */
 static bool
-lives_while_off(const Round *self, const MskHost *host, const MskFenceDevice *device)
+lives_while_off(const Check *self)
 {
+    const MskHost *host = self->of->host;
     int64_t answered_us = msk_now_us();
     int64_t heard_us = 0;
     g_autofree char *failure = NULL;
@@ -184,18 +205,22 @@ lives_while_off(const Round *self, const MskHost *host, const MskFenceDevice *de
            msk_now_us() - answered_us < MSK_PROOF_FRESH_US &&
            msk_job_sleep(self->job, 2 * MSK_GATE_POLL_US)) {
     }
-    return heard_us >= answered_us && query(self, host, device, &failure) == MSK_FENCE_IS_OFF;
+    return heard_us >= answered_us && query(self, &failure) == MSK_FENCE_IS_OFF;
 }
 
-/* Many BMCs cannot tell a UUID, so that is no failure of the check. */
-static void
-update_uuid(const Round *self, const MskHost *host, MskFenceDevice *device)
+/* Many BMCs cannot tell a UUID, so that is no failure of the check.
+ * Returns: false if it stays unknown which system the agent takes. */
+static bool
+update_uuid(const Check *self, int64_t took_us)
 {
+    const MskHost *host = self->of->host;
+    MskFenceDevice *device = self->device;
+    const MskBmcQuery bmc = {self->of->system_uuid, took_us, self->watch->stop_fd};
     g_autoptr(GError) error = NULL;
 
-    if (!self->can_identify || !msk_bmc_can_tell_uuid(device) ||
-        msk_bmc_update_uuid(device, self->watch->stop_fd, &error)) {
-        return;
+    if (!(self->can_identify ? msk_bmc_can_tell_uuid(device) : msk_bmc_has_systems(device)) ||
+        msk_bmc_update_uuid(device, &bmc, &error)) {
+        return true;
     }
     g_autofree char *name = msk_fence_device_name(device);
     g_autofree char *message = g_strdup_printf(
@@ -204,6 +229,7 @@ update_uuid(const Round *self, const MskHost *host, MskFenceDevice *device)
     if (msk_job_sleep(self->job, 0) && is_new(self->watch, message)) {
         log_info("%s: %s", message, error->message);
     }
+    return !msk_bmc_has_systems(device) || error->code == MSK_ERROR_NOT_FOUND;
 }
 
 /* Only a power switch says "on" or "off". */
@@ -221,68 +247,99 @@ note_answer(const MskRecoveryContext *context, const MskHost *host, const MskFen
     }
 }
 
-static void
-check_device(const Round *self, const MskHostDevices *of, MskFenceDevice *device)
+static bool
+is_wrong(const MskFenceDevice *device)
 {
-    const MskHost *host = of->host;
-    bool was_wrong = device->trust == MSK_DEVICE_WRONG_HOST;
-    const MskRecoveryContext *context = self->job->context;
-    g_autofree char *key = msk_fence_device_key(device);
-    g_autofree char *failure = NULL;
-    MskDeviceCheck check = {.host_uuid = host->uuid,
-                            .device = key,
-                            .trust = was_wrong ? MSK_DEVICE_UNVERIFIED : device->trust,
-                            .checked_at = device->checked_at,
-                            .n_failed = device->n_failed_checks,
-                            .bmc_uuid = device->bmc_uuid,
-                            .system_uuid = of->system_uuid};
-    bool switches_power = msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF;
-    int64_t unused_us = 0;
-    g_autoptr(GError) error = NULL;
+    return device->trust == MSK_DEVICE_WRONG_HOST || device->trust == MSK_DEVICE_WRONG_SYSTEM;
+}
 
-    /* The engine logs that the database does not answer, and a later round checks the device. */
-    if (msk_store_device_check_begin(context->store, &check, NULL) != MSK_STORE_DONE) {
-        return;
-    }
-    int64_t began_us = msk_now_us();
-    MskFenceResult result = query(self, host, device, &failure);
-    int64_t took_us = msk_now_us() - began_us;
-    g_autofree char *mistake = msk_agent_options_find_mistake(self->options, device, host->name);
+static void
+log_result(const MskFenceDevice *device, const char *failure, const char *mistake)
+{
+    bool is_reported = device->failure != NULL;
 
-    if (switches_power && result == MSK_FENCE_DONE && check.trust != MSK_DEVICE_VERIFIED &&
-        read_life(self->job, host, MSK_RETURN_POLL_US, &unused_us)) {
-        check.trust = MSK_DEVICE_VERIFIED;
-    } else if (switches_power && result == MSK_FENCE_IS_OFF &&
-               check.trust != MSK_DEVICE_DISAGREES && lives_while_off(self, host, device)) {
-        check.trust = MSK_DEVICE_DISAGREES;
-    }
-    if (result == MSK_FENCE_DONE || result == MSK_FENCE_IS_OFF) {
-        update_uuid(self, host, device);
-    }
-    if (!msk_job_sleep(self->job, 0)) {
-        return; /* the agent was killed */
-    }
-    note_answer(context, host, device, result, failure, took_us);
-    if (failure != NULL && g_strcmp0(failure, device->failure) != 0) {
+    if (failure != NULL && !is_reported && device->last_failure == NULL) {
+        log_warning("%s; it is reported if its next check fails too", failure);
+    } else if (failure != NULL &&
+               (is_reported ? !g_str_equal(failure, device->failure)
+                            : !msk_is_later(device->result_at, device->changed_at))) {
         log_error("%s; check the device, and its address, user name and password", failure);
     }
     if (mistake != NULL && g_strcmp0(mistake, device->mistake) != 0) {
         log_warning("%s", mistake);
     }
-    if (failure == NULL && !was_wrong &&
-        (!switches_power || result == MSK_FENCE_NO_STATUS ||
-         (result == MSK_FENCE_DONE && check.trust == MSK_DEVICE_VERIFIED))) {
-        check.n_failed = 0;
+}
+
+static void
+check_device(const Check *self)
+{
+    const MskRecoveryContext *context = self->job->context;
+    const MskHost *host = self->of->host;
+    const MskFenceDevice *device = self->device;
+    bool switches_power = msk_fence_agent_proves(device->agent) == MSK_PROOF_POWERED_OFF;
+    MskDeviceCheck row = self->row;
+    g_autofree char *failure = NULL;
+    g_autoptr(GError) error = NULL;
+    int64_t unused_us = 0;
+    int64_t began_us = msk_now_us();
+    MskFenceResult result = query(self, &failure);
+    int64_t took_us = msk_now_us() - began_us;
+
+    if (!msk_job_sleep(self->job, 0)) {
+        return; /* the agent was killed */
     }
-    check.bmc_uuid = device->bmc_uuid;
-    check.failure = failure;
-    check.mistake = mistake;
-    MskStoreResult stored = msk_store_device_check_end(context->store, &check, &error);
+    note_answer(context, host, device, result, failure, took_us);
+    if (switches_power && result == MSK_FENCE_DONE && row.trust != MSK_DEVICE_VERIFIED &&
+        read_life(self->job, host, MSK_RETURN_POLL_US, &unused_us)) {
+        row.trust = MSK_DEVICE_VERIFIED;
+    } else if (switches_power && result == MSK_FENCE_IS_OFF && row.trust != MSK_DEVICE_DISAGREES &&
+               lives_while_off(self)) {
+        row.trust = MSK_DEVICE_DISAGREES;
+    }
+    bool is_complete =
+        failure == NULL && (result == MSK_FENCE_NO_STATUS || update_uuid(self, took_us));
+
+    if (!msk_job_sleep(self->job, 0)) {
+        return;
+    }
+    log_result(device, failure, row.mistake);
+    if (is_complete && !is_wrong(device) &&
+        (!switches_power || result == MSK_FENCE_NO_STATUS ||
+         (result == MSK_FENCE_DONE && row.trust == MSK_DEVICE_VERIFIED))) {
+        row.n_failed = 0;
+    }
+    row.bmc_uuid = device->bmc_uuid;
+    row.wrong_system = device->wrong_system;
+    row.failure = failure;
+    MskStoreResult stored = msk_store_device_check_end(context->store, &row, &error);
 
     msk_outage_log_add(context->outages, stored, error);
 }
 
+static void
+run_check(void *data)
+{
+    Check *self = data;
+
+    check_device(self);
+    g_ptr_array_unref(self->survey);
+    g_free(self->row.device);
+    g_free(self->row.mistake);
+    g_free(self);
+}
+
 /* ---- all devices ------------------------------------------------------------------------- */
+
+typedef struct {
+    const MskJob *job;
+    MskDeviceWatch *watch;
+    MskCheckPool *pool;
+    MskAgentOptions *options;
+    const MskHostOverview *overview;
+    int64_t file_changed_us;
+    bool can_identify;
+    MskUnreported unreported;
+} Round;
 
 /* Returns: (nullable) NULL while the host is at rest. */
 static const MskHostRecord *
@@ -296,6 +353,16 @@ find_record(const MskHostOverview *overview, const MskHost *host)
         }
     }
     return NULL;
+}
+
+/* A host in repair may be unplugged, and the devices of a missing one are in use. */
+static bool
+is_checked(const MskHostOverview *overview, const MskHost *host, const MskFenceDevice *device)
+{
+    const MskHostRecord *record = find_record(overview, host);
+
+    return device->trust != MSK_DEVICE_SHARED && !host->on_maintenance &&
+           (record == NULL || msk_host_is_alive(record));
 }
 
 static bool
@@ -314,14 +381,15 @@ is_due(const Round *self, const MskHost *host, const MskFenceDevice *device)
     if (record != NULL && msk_is_later(record->evidence.refuted_at, device->checked_at)) {
         return true; /* it may be the device that has given the false proof */
     }
-    /* A host in repair may be unplugged, and the devices of a missing one are in use. */
-    if (host->on_maintenance || (record != NULL && !msk_host_is_alive(record))) {
+    if (!is_checked(overview, host, device)) {
         return false;
     }
-    if (device->n_failed_checks > 0) {
+    if (msk_unreported_waits_for(&self->unreported, device)) {
+        pause_us = MIN(pause_us, MSK_CHECK_AGAIN_US);
+    } else if (device->n_failed_checks > 0) {
         pause_us =
             MIN(pause_us, MSK_CHECK_AGAIN_US << MIN(device->n_failed_checks - 1, MAX_DOUBLINGS));
-    } else if (device->trust == MSK_DEVICE_WRONG_HOST) {
+    } else if (is_wrong(device)) {
         pause_us = MIN(pause_us, MSK_CHECK_AGAIN_US); /* it may be corrected in DNS or at the BMC */
     }
     /* No options are stored, so an edit of the file makes all of its devices due. */
@@ -334,7 +402,28 @@ is_due(const Round *self, const MskHost *host, const MskFenceDevice *device)
 typedef struct {
     const MskHostDevices *of;
     MskFenceDevice *device;
+    char *address; /* (nullable) at which it has to wait for its turn */
 } Due;
+
+static void
+clear_due(void *data)
+{
+    g_free(((Due *) data)->address);
+}
+
+/* Redfish needs no session, and one address may serve a whole site. */
+static char *
+address_for_turns(const MskFenceDevice *device)
+{
+    char *address = msk_fence_device_has(device, "ip") && !msk_bmc_has_systems(device)
+                        ? msk_fence_device_address(device)
+                        : NULL;
+
+    if (address != NULL) {
+        address[strcspn(address, " ")] = '\0';
+    }
+    return address;
+}
 
 static int
 oldest_first(const void *a, const void *b)
@@ -345,31 +434,120 @@ oldest_first(const void *a, const void *b)
     return (int) msk_is_later(left, right) - (int) msk_is_later(right, left);
 }
 
-/* A round is kept short, so that the file is read again and a new device comes first.
- * Returns: whether any device was due. */
-static bool
-check_devices(const Round *self, const GPtrArray *survey)
+/* Returns: (transfer full) (element-type Due) */
+static GArray *
+list_due(const Round *self, const GPtrArray *survey)
 {
-    g_autoptr(GArray) due = g_array_new(FALSE, FALSE, sizeof(Due));
-    int64_t until_us = msk_now_us() + MSK_DEVICE_ROUND_US;
+    GArray *due = g_array_new(FALSE, FALSE, sizeof(Due));
 
+    g_array_set_clear_func(due, clear_due);
     for (unsigned i = 0; i < survey->len; i++) {
         const MskHostDevices *one = g_ptr_array_index(survey, i);
 
         for (unsigned k = 0; one->plan != NULL && k < one->plan->devices->len; k++) {
-            Due next = {one, g_ptr_array_index(one->plan->devices, k)};
+            MskFenceDevice *device = g_ptr_array_index(one->plan->devices, k);
 
-            if (is_due(self, one->host, next.device)) {
+            if (is_due(self, one->host, device)) {
+                const Due next = {one, device, address_for_turns(device)};
+
                 g_array_append_val(due, next);
             }
         }
     }
     g_array_sort(due, oldest_first);
-    for (unsigned i = 0; i < due->len && msk_now_us() < until_us && msk_job_sleep(self->job, 0);
-         i++) {
-        check_device(self, g_array_index(due, Due, i).of, g_array_index(due, Due, i).device);
+    return due;
+}
+
+/* Returns: false if a check of that device is running already, here or in another engine. */
+static bool
+start_check(const Round *self, GPtrArray *survey, const Due *due)
+{
+    const MskHost *host = due->of->host;
+    const MskFenceDevice *device = due->device;
+    g_autofree char *key = msk_fence_device_key(device);
+    g_autofree char *place = g_strconcat(host->uuid, key, NULL);
+    MskDeviceCheck row = {.host_uuid = host->uuid,
+                          .device = key,
+                          .trust = is_wrong(device) ? MSK_DEVICE_UNVERIFIED : device->trust,
+                          .checked_at = device->checked_at,
+                          .n_failed = device->n_failed_checks,
+                          .bmc_uuid = device->bmc_uuid,
+                          .system_uuid = due->of->system_uuid};
+
+    /* The engine logs that the database does not answer, and a later round checks the device. */
+    if (msk_check_pool_is_running(self->pool, place) ||
+        msk_store_device_check_begin(self->job->context->store, &row, NULL) != MSK_STORE_DONE) {
+        return false;
     }
-    return due->len > 0;
+    row.device = g_steal_pointer(&key);
+    row.mistake = msk_agent_options_find_mistake(self->options, device, host->name);
+    const Check check = {self->job, self->watch, g_ptr_array_ref(survey),
+                         due->of,   due->device, self->can_identify,
+                         row};
+
+    msk_check_pool_start(self->pool, place, due->address, run_check,
+                         g_memdup2(&check, sizeof check));
+    return true;
+}
+
+typedef enum { NOTHING_WAS_DUE, ALL_HAVE_ENDED, MORE_TO_DO } Progress;
+
+/* A round is kept short, so that the file is read again and a new device comes first. Its checks
+ * go on meanwhile. */
+static Progress
+check_devices(const Round *self, GPtrArray *survey)
+{
+    g_autoptr(GArray) due = list_due(self, survey);
+    int64_t until_us = msk_now_us() + MSK_DEVICE_ROUND_US;
+
+    if (due->len == 0 && msk_check_pool_is_idle(self->pool)) {
+        return NOTHING_WAS_DUE;
+    }
+    while (due->len > 0 || !msk_check_pool_is_idle(self->pool)) {
+        unsigned next = 0;
+
+        if (!msk_job_sleep(self->job, 0)) {
+            return NOTHING_WAS_DUE;
+        }
+        if (msk_now_us() >= until_us) {
+            return MORE_TO_DO;
+        }
+        while (next < due->len &&
+               !msk_check_pool_has_place(self->pool, g_array_index(due, Due, next).address)) {
+            next++;
+        }
+        if (next == due->len) {
+            msk_check_pool_wait(self->pool, until_us);
+            continue;
+        }
+        if (start_check(self, survey, &g_array_index(due, Due, next))) {
+            msk_check_pool_wait(self->pool, msk_now_us() + START_GAP_US);
+        }
+        g_array_remove_index(due, next);
+    }
+    return ALL_HAVE_ENDED;
+}
+
+/* Returns: whether the stored checks have changed. What fails here is done in a later round. */
+static bool
+report_results(Round *self, const GPtrArray *survey)
+{
+    for (unsigned i = 0; i < survey->len; i++) {
+        const MskHostDevices *one = g_ptr_array_index(survey, i);
+
+        for (unsigned k = 0; one->plan != NULL && k < one->plan->devices->len; k++) {
+            const MskFenceDevice *device = g_ptr_array_index(one->plan->devices, k);
+
+            msk_unreported_add(&self->unreported, device,
+                               is_checked(self->overview, one->host, device));
+        }
+    }
+    bool failures = msk_unreported_failures_are_due(&self->unreported, self->overview->now);
+    bool repairs = msk_unreported_repairs_are_due(&self->unreported, self->overview->now);
+
+    return (failures || repairs) &&
+           msk_store_device_checks_report(self->job->context->store, failures, repairs, NULL) ==
+               MSK_STORE_DONE;
 }
 
 /* Another engine may have another file for a while, so a row is kept for a day. */
@@ -459,8 +637,9 @@ store_for_views(const MskRecoveryContext *context, const GPtrArray *survey)
     }
 }
 
-static void
-run(const MskJob *job)
+/* @pool: (nullable) NULL only passes on what the checks have found. */
+static Progress
+run_round(const MskJob *job, MskCheckPool *pool, MskAgentOptions *options)
 {
     MskDeviceWatch *self = job->data;
     const MskEngineSettings *settings = job->context->settings;
@@ -468,14 +647,13 @@ run(const MskJob *job)
     g_auto(MskHostOverview) overview = {0};
     g_autoptr(GPtrArray) hosts = NULL;
     g_autoptr(GPtrArray) survey = NULL;
-    g_autoptr(MskAgentOptions) options =
-        msk_agent_options_new(settings->fence_agents_dir, self->stop_fd);
-    Round round = {job, self, options, &overview, read_file(self, settings->fence_file), false};
+    Round round = {job,   self, pool, options, &overview, read_file(self, settings->fence_file),
+                   false, {0}};
 
     /* The engine logs that the database does not answer. */
     if (msk_store_host_list(store, NULL, NULL, &hosts, NULL) != MSK_STORE_DONE ||
         (survey = msk_fence_survey(store, self->file, hosts, NULL)) == NULL) {
-        return;
+        return NOTHING_WAS_DUE;
     }
     log_mistakes(self, hosts, survey);
     store_for_views(job->context, survey);
@@ -483,19 +661,37 @@ run(const MskJob *job)
     if (settings->device_check_us == 0 ||
         msk_now_us() - self->began_us < MIN(settings->device_check_us, MSK_DEVICE_ROUND_US) ||
         msk_store_host_overview(store, &overview, NULL) != MSK_STORE_DONE) {
-        return;
+        return NOTHING_WAS_DUE;
     }
-    count_devices(survey);
-    round.can_identify = msk_fence_can_identify(survey);
-    g_autoptr(GPtrArray) checked =
-        check_devices(&round, survey) ? msk_fence_survey(store, self->file, hosts, NULL) : NULL;
+    g_autoptr(GPtrArray) reported =
+        report_results(&round, survey) ? msk_fence_survey(store, self->file, hosts, NULL) : NULL;
 
-    if (checked != NULL) {
-        store_for_views(job->context, checked);
+    if (reported != NULL) {
+        store_for_views(job->context, reported);
     }
+    count_devices(reported != NULL ? reported : survey);
     if (msk_now_us() - self->cleaned_us > G_TIME_SPAN_HOUR) {
         forget_removed_devices(&round, survey);
         self->cleaned_us = msk_now_us();
+    }
+    round.can_identify = msk_fence_can_identify(survey);
+    return pool != NULL ? check_devices(&round, survey) : NOTHING_WAS_DUE;
+}
+
+static void
+run(const MskJob *job)
+{
+    const MskDeviceWatch *self = job->data;
+    g_autoptr(MskAgentOptions) options =
+        msk_agent_options_new(job->context->settings->fence_agents_dir, self->stop_fd);
+    g_autoptr(MskCheckPool) pool = msk_check_pool_new(MSK_DEVICES_AT_ONCE);
+    Progress progress = MORE_TO_DO;
+
+    while (progress == MORE_TO_DO) {
+        progress = run_round(job, pool, options);
+    }
+    if (progress == ALL_HAVE_ENDED) {
+        (void) run_round(job, NULL, options); /* nothing is due in it */
     }
 }
 

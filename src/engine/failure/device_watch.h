@@ -7,8 +7,9 @@
  * It reads [fencing] devices_file every ten seconds, so that a mistake in it is logged at once and
  * the last valid version is a recent one. It queries a new or edited device at once, a working one
  * every [fencing] check_interval, and any other after growing pauses, so that a wrong password does
- * not lock an account. The engines share that work, and each queries one device at a time.
- * A BMC that answers is also asked for its machine's UUID; see fence/identity.h.
+ * not lock an account. The engines share that work, and each runs several checks at once
+ * (check_pool.h). A BMC that answers is also asked for its machine's UUID; see fence/identity.h.
+ * fence/failure_reports.h says when a failure becomes a finding.
  *
  * Threads: that of msk_engine_run().
  */

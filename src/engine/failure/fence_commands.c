@@ -222,17 +222,18 @@ query_witness(const MskOperator *self, const MskHostRecord *status, const MskFen
 }
 
 /* A BMC whose address was copied to another host's section is not switched, but it still knows the
- * power of its own host. Returns: (nullable) that BMC. Any other shared device gets a note. */
+ * power of its own host. Returns: (nullable) that BMC. Any other shared device gets a note, and so
+ * does one that would tell the power of another system. */
 static MskFenceDevice *
 find_shared_witness(const MskOperator *self, const MskHostRecord *status, const MskFencePlan *plan)
 {
     for (unsigned i = 0; i < plan->devices->len; i++) {
         MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
 
-        if (device->trust != MSK_DEVICE_SHARED) {
+        if (device->trust != MSK_DEVICE_SHARED && device->trust != MSK_DEVICE_WRONG_SYSTEM) {
             continue;
         }
-        if (g_strcmp0(device->owner, status->host->name) == 0) {
+        if (device->wrong_system == NULL && g_strcmp0(device->owner, status->host->name) == 0) {
             return device;
         }
         g_autofree char *text = g_strconcat("cannot check its power: ", device->distrust, NULL);

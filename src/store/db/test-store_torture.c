@@ -804,6 +804,12 @@ read_last_power(World *self, GError **error)
 }
 
 static MskStoreResult
+report_device_checks(World *self, GError **error)
+{
+    return msk_store_device_checks_report(self->store, true, true, error);
+}
+
+static MskStoreResult
 forget_device_check(World *self, GError **error)
 {
     return msk_store_device_check_forget(self->store, &self->device_check, error);
@@ -952,6 +958,7 @@ static const struct {
     {"device_checks", list_device_checks},
     {"device_check_begin", begin_device_check},
     {"device_check_end", end_device_check},
+    {"device_checks_report", report_device_checks},
     {"device_check_forget", forget_device_check},
     {"clock_offset", read_clock_offset},
     {"first_posted", read_first_posted},

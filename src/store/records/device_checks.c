@@ -7,7 +7,7 @@
 
 #define SELECT                                                                                     \
     "SELECT host_uuid, device, trust, checked_at, n_failed, failure, mistake, bmc_uuid, "          \
-    "system_uuid FROM masakari_c_device_checks"
+    "system_uuid, wrong_system, result_at, changed_at, reported FROM masakari_c_device_checks"
 #define OF_DEVICE " WHERE host_uuid = ? AND device = ?"
 
 static const char *const trust_names[] = {[MSK_DEVICE_UNVERIFIED] = "unverified",
@@ -25,6 +25,8 @@ free_check(void *data)
     g_free(self->mistake);
     g_free(self->bmc_uuid);
     g_free(self->system_uuid);
+    g_free(self->wrong_system);
+    g_free(self->reported);
     g_free(self);
 }
 
@@ -42,6 +44,10 @@ read_check(MskDbStatement *row)
     self->mistake = msk_db_dup(row, 6);
     self->bmc_uuid = msk_db_dup(row, 7);
     self->system_uuid = msk_db_dup(row, 8);
+    self->wrong_system = msk_db_dup(row, 9);
+    self->result_at.us = msk_db_int(row, 10);
+    self->changed_at.us = msk_db_int(row, 11);
+    self->reported = msk_db_dup(row, 12);
     return self;
 }
 
@@ -113,14 +119,21 @@ end_work(MskDb *db, void *data, GError **error)
     const MskDeviceCheck *check = ((const Write *) data)->check;
 
     g_assert((size_t) check->trust < G_N_ELEMENTS(trust_names));
-    return msk_db_run(db,
-                      "UPDATE masakari_c_device_checks SET trust = ?, n_failed = ?, failure = ?, "
-                      "mistake = ?, bmc_uuid = ?" OF_DEVICE " AND checked_at = ?",
-                      MSK_DB_ARGS(MSK_DB_T(trust_names[check->trust]), MSK_DB_I(check->n_failed),
-                                  MSK_DB_T(check->failure), MSK_DB_T(check->mistake),
-                                  MSK_DB_T(check->bmc_uuid), MSK_DB_T(check->host_uuid),
-                                  MSK_DB_T(check->device), MSK_DB_I(check->checked_at.us)),
-                      NULL, error)
+    /* changed_at comes first, because MariaDB's later assignments see the earlier ones. */
+    return msk_db_run(
+               db,
+               "UPDATE masakari_c_device_checks SET changed_at = CASE WHEN (failure IS NOT NULL) "
+               "= ? THEN changed_at ELSE checked_at END, result_at = checked_at, reported = "
+               "CASE WHEN reported IS NULL THEN NULL ELSE COALESCE(?, reported) END, trust = ?, "
+               "n_failed = ?, failure = ?, mistake = ?, bmc_uuid = ?, wrong_system = ?" OF_DEVICE
+               " AND checked_at = ?",
+               MSK_DB_ARGS(MSK_DB_I(check->failure != NULL), MSK_DB_T(check->failure),
+                           MSK_DB_T(trust_names[check->trust]), MSK_DB_I(check->n_failed),
+                           MSK_DB_T(check->failure), MSK_DB_T(check->mistake),
+                           MSK_DB_T(check->bmc_uuid), MSK_DB_T(check->wrong_system),
+                           MSK_DB_T(check->host_uuid), MSK_DB_T(check->device),
+                           MSK_DB_I(check->checked_at.us)),
+               NULL, error)
                ? MSK_STORE_DONE
                : MSK_STORE_FAILED;
 }
@@ -129,6 +142,32 @@ MskStoreResult
 msk_store_device_check_end(MskStore *self, const MskDeviceCheck *check, GError **error)
 {
     return msk_store_write(self, end_work, &(Write){.check = check}, error);
+}
+
+typedef struct {
+    bool failures;
+    bool repairs;
+} Report;
+
+static MskStoreResult
+report_work(MskDb *db, void *data, GError **error)
+{
+    const Report *self = data;
+
+    return msk_db_run(
+               db,
+               "UPDATE masakari_c_device_checks SET reported = failure WHERE (? = 1 AND "
+               "reported IS NULL AND failure IS NOT NULL AND result_at > changed_at) OR (? = 1 "
+               "AND reported IS NOT NULL AND failure IS NULL)",
+               MSK_DB_ARGS(MSK_DB_I(self->failures), MSK_DB_I(self->repairs)), NULL, error)
+               ? MSK_STORE_DONE
+               : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_device_checks_report(MskStore *self, bool failures, bool repairs, GError **error)
+{
+    return msk_store_write(self, report_work, &(Report){failures, repairs}, error);
 }
 
 static MskStoreResult

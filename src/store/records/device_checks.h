@@ -12,9 +12,10 @@ typedef enum {
     MSK_DEVICE_VERIFIED,  /* it has said "on" while its host lived */
     MSK_DEVICE_DISAGREES, /* it has said "off" while its host lived */
     /* These are derived whenever the devices are read, and are not stored. */
-    MSK_DEVICE_SHARED,     /* another host has the same one */
-    MSK_DEVICE_WRONG_HOST, /* it has the UUID of another host's machine */
-    MSK_DEVICE_SECOND_BMC, /* a pattern has put it beside the host's own BMC */
+    MSK_DEVICE_SHARED,       /* another host has the same one */
+    MSK_DEVICE_WRONG_HOST,   /* it has the UUID of another host's machine */
+    MSK_DEVICE_SECOND_BMC,   /* a pattern has put it beside the host's own BMC */
+    MSK_DEVICE_WRONG_SYSTEM, /* its agent would take a system of the BMC that is not the host */
 } MskDeviceTrust;
 
 typedef struct {
@@ -27,6 +28,11 @@ typedef struct {
     char *mistake;            /* (nullable) an option that its agent does not know */
     char *bmc_uuid;           /* (nullable) of the machine that the device says it controls */
     char *system_uuid;        /* (nullable) what the host had reported as its own by then */
+    char *wrong_system;       /* (nullable) see fence/bmc_uuid.h */
+    /* These are only read. See fence/failure_reports.h. */
+    MskRecordTime result_at;  /* when the last check began that has ended */
+    MskRecordTime changed_at; /* when the check began with which it started or ceased to fail */
+    char *reported;           /* (nullable) the failure that findings and views show */
 } MskDeviceCheck;
 
 /** msk_store_device_checks: @host_uuid: (nullable) NULL for all hosts.
@@ -48,6 +54,12 @@ MskStoreResult msk_store_device_check_begin(MskStore *self, MskDeviceCheck *chec
  */
 MskStoreResult msk_store_device_check_end(MskStore *self, const MskDeviceCheck *check,
                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_device_checks_report: for all devices at once.
+ *  @failures: those that have failed twice in a row are reported.
+ *  @repairs: those that answer again are no longer reported. Returns: DONE. */
+MskStoreResult msk_store_device_checks_report(MskStore *self, bool failures, bool repairs,
+                                              GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_device_check_forget: of a device that the host no longer has. Returns: DONE. */
 MskStoreResult msk_store_device_check_forget(MskStore *self, const MskDeviceCheck *check,

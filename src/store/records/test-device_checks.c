@@ -86,6 +86,40 @@ test_the_later_check_counts(World *self, G_GNUC_UNUSED const void *data)
     g_assert_cmpuint(left->len, ==, 0);
 }
 
+/* Returns: whether the device is reported afterwards. */
+static bool
+check_and_report(World *self, bool fails, bool failures, bool repairs)
+{
+    MskStore *store = self->fixture.store;
+    char failure[] = "busy";
+    g_autoptr(GPtrArray) before = list(self, NULL);
+    MskDeviceCheck check = {.host_uuid = self->host->uuid, .device = self->device};
+
+    if (before->len > 0) {
+        check.checked_at = ((const MskDeviceCheck *) before->pdata[0])->checked_at;
+    }
+    check.failure = fails ? failure : NULL;
+    ASSERT_DONE(msk_store_device_check_begin(store, &check, error));
+    ASSERT_DONE(msk_store_device_check_end(store, &check, error));
+    ASSERT_DONE(msk_store_device_checks_report(store, failures, repairs, error));
+    g_autoptr(GPtrArray) after = list(self, NULL);
+
+    return ((const MskDeviceCheck *) after->pdata[0])->reported != NULL;
+}
+
+static void
+test_the_second_failure_is_reported(World *self, G_GNUC_UNUSED const void *data)
+{
+    g_assert_false(check_and_report(self, true, true, true));
+    g_assert_false(check_and_report(self, false, true, true));
+    g_assert_false(check_and_report(self, true, true, true));
+    g_assert_false(check_and_report(self, true, false, true));
+    g_assert_true(check_and_report(self, true, true, false));
+    g_assert_true(check_and_report(self, false, true, false));
+    g_assert_true(check_and_report(self, true, true, true));
+    g_assert_false(check_and_report(self, false, false, true));
+}
+
 static MskLastPower
 tell(World *self, MskDeviceWord word, int64_t at_us, int64_t took_us)
 {
@@ -129,5 +163,7 @@ main(int argc, char **argv)
                test_the_later_check_counts, tear_down);
     g_test_add("/device_checks/no_failure_replaces_the_power", World, NULL, set_up,
                test_no_failure_replaces_the_power, tear_down);
+    g_test_add("/device_checks/the_second_failure_is_reported", World, NULL, set_up,
+               test_the_second_failure_is_reported, tear_down);
     return g_test_run();
 }

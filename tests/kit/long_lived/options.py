@@ -57,8 +57,9 @@ def monitors(mode: Mode, machine: ComputeHost, cloud: Cloud) -> Options:
     }
 
 
-def devices(shift: int) -> Options:
-    """fencing.conf, with one pattern. With a shift of 1 each host gets the BMC of the next."""
+def devices(shift: int, are_slow: bool) -> Options:
+    """fencing.conf, with one pattern. With a shift of 1 each host gets the BMC of the next.
+    Without a cipher suite, each run of ipmitool takes ten seconds."""
     return {"DEFAULT": {"agent": bmc.AGENT, "username": bmc.USER, "password": bmc.PASSWORD,
-                        "lanplus": 1, "cipher": 3},
+                        "lanplus": 1} | ({} if are_slow else {"cipher": 3}),
             "cmp*": {"ip": f"{network.BMC_NETWORK}.{{1+{network.BMC_OFFSET + shift}}}"}}

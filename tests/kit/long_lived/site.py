@@ -94,9 +94,9 @@ class Site:
         threading.Thread(target=self._attend, daemon=True).start()
         self.manage("db sync")
 
-    def write_devices(self, shift: int = 0) -> None:
+    def write_devices(self, shift: int = 0, are_slow: bool = False) -> None:
         """Replaces fencing.conf on all control hosts."""
-        new = write_config(self.dir / "fencing.new", options.devices(shift))
+        new = write_config(self.dir / "fencing.new", options.devices(shift, are_slow))
         new.chmod(0o600)
         new.replace(self.dir / "fencing.conf")
 

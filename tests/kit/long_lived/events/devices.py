@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""BMCs fail, or are mixed up."""
+"""BMCs fail, are slow or busy, or are mixed up."""
 import time
 
 from kit.long_lived.judge import Fault
 from kit.long_lived.machine import ComputeHost
+from kit.long_lived.messages import Messages
 from kit.long_lived.modes import ENGINE_FENCES
 from kit.long_lived.scene import Scene, event
 
@@ -38,6 +39,68 @@ def host_freezes_while_bmc_is_down(scene: Scene) -> None:
     machine.freeze()
     wait_for_operator(scene, machine)
     machine.connect_bmc(True)
+
+
+def wait_for_checks(scene: Scene, since: float, number: int = 1) -> None:
+    """Waits until each BMC has been queried so often after that time.time()."""
+    scene.judge.wait("the check of the devices", lambda: all(
+        sum(command.at > since for command in list(machine.bmc.commands)) >= number
+        for machine in scene.site.hosts))
+
+
+@event(hosts=1, modes=ENGINE_FENCES, needs_green=True)
+def host_freezes_behind_a_slow_bmc(scene: Scene) -> None:
+    """Each query of a BMC takes ten seconds, and the operator takes a frozen host to be off."""
+    def is_refused() -> bool:
+        done = scene.site.manage(f"host confirm-off {machine.name} --yes", check=False)
+        if done.returncode == 0:
+            raise Fault(f'{machine.name} was confirmed off, although its BMC says "on"')
+        return "has power according to" in done.stderr
+
+    machine = scene.host()
+    since = time.time()
+    scene.site.write_devices(are_slow=True)
+    wait_for_checks(scene, since)
+    scene.site.manage("recovery pause")
+    machine.freeze()
+    scene.judge.wait("its BMC to refuse the confirmation", is_refused)
+    scene.site.manage("recovery resume")
+    scene.wait_for_state(machine, "down")
+    scene.site.write_devices()
+
+
+@event(hosts=1, modes=ENGINE_FENCES, needs_green=True)
+def bmcs_are_busy(scene: Scene) -> None:
+    """Each BMC refuses one periodic check. Then one refuses the first request of a fencing."""
+    messages = Messages(scene.site)
+    since = time.time()
+    for machine in scene.site.hosts:
+        machine.bmc.n_busy = 1
+    scene.site.write_devices()
+    wait_for_checks(scene, since, number=2)
+    if sent := messages.sent():
+        raise Fault(f"one failed check has caused the message: {sent[0]['summary']}")
+    machine = scene.host()
+    machine.bmc.n_busy = 1
+    machine.freeze()
+
+
+@event(modes=ENGINE_FENCES, needs_green=True)
+def bmc_network_fails(scene: Scene) -> None:
+    """No BMC answers for some minutes, during which they are all checked."""
+    def on_devices() -> list[str]:
+        return [one["summary"] for one in messages.sent() if "device_unreachable" in one["summary"]]
+
+    messages = Messages(scene.site)
+    for machine in scene.site.hosts:
+        machine.connect_bmc(False)
+    scene.site.write_devices()
+    scene.judge.wait("a message about the BMCs", on_devices)
+    for machine in scene.site.hosts:
+        machine.connect_bmc(True)
+    scene.judge.wait("their findings to close", lambda: not scene.site.view("findings")["findings"])
+    if len(on_devices()) > 2:
+        raise Fault(f"one outage of the BMCs has caused these messages: {on_devices()}")
 
 
 def neighbors(scene: Scene, bmc_has_uuid: bool) -> dict[ComputeHost, ComputeHost]:
