@@ -580,7 +580,7 @@ has_only_left_corosync(const MskHostRecord *record, const MskLifeCheck *check)
     return contact->is_in_corosync && !contact->is_shutting_down && !msk_host_is_alive(record) &&
            msk_is_later(record->evidence.fresh_until, check->now) && !record->storage.is_cause &&
            record->evidence.proof_kind == NULL && msk_host_state_is_undecided(record->state) &&
-           msk_is_later(contact->seen_at, host_loss(record));
+           msk_age_us(host_loss(record), contact->seen_at) > MSK_STAMP_DELAY_US;
 }
 
 static bool

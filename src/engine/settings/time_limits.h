@@ -87,6 +87,8 @@
 
 /* A fence device that works has answered its first query after this time. */
 #define MSK_FIRST_ANSWER_US MSK_SECONDS(45)
+/* The API stores the time of a check-in up to this much later, perhaps after its host has died. */
+#define MSK_STAMP_DELAY_US MSK_SECONDS(1)
 /* A host that has only left its cluster checks in within this time. */
 #define MSK_SPEAK_UP_US MSK_SECONDS(3)
 /* A BMC that has not answered for this long may have been cut off, and not just busy. */
