@@ -39,6 +39,15 @@ msk_beat_table_free(MskBeatTable *self)
     g_free(self);
 }
 
+static MskBeat
+judge(const MskBeatEntry *entry)
+{
+    MskBeat beat = msk_beat_track_judge(&entry->track, msk_now_us());
+
+    beat.can_block = entry->can_block;
+    return beat;
+}
+
 MskBeat
 msk_beat_table_ask(MskBeatTable *self, const MskHost *host, const MskHostContact *contact,
                    bool *ret_is_new)
@@ -59,9 +68,19 @@ msk_beat_table_ask(MskBeatTable *self, const MskHost *host, const MskHostContact
         (void) g_hash_table_replace(self->entries, entry->host->uuid, entry); /* new or not */
     }
     entry->asked_us = now_us;
-    MskBeat beat = msk_beat_track_judge(&entry->track, now_us);
+    MskBeat beat = judge(entry);
 
-    beat.can_block = entry->can_block;
+    g_mutex_unlock(&self->lock);
+    return beat;
+}
+
+MskBeat
+msk_beat_table_peek(MskBeatTable *self, const char *host_uuid)
+{
+    g_mutex_lock(&self->lock);
+    const MskBeatEntry *entry = g_hash_table_lookup(self->entries, host_uuid);
+    MskBeat beat = entry != NULL ? judge(entry) : (MskBeat){0};
+
     g_mutex_unlock(&self->lock);
     return beat;
 }

@@ -21,6 +21,9 @@ void msk_beat_table_free(MskBeatTable *self);
 MskBeat msk_beat_table_ask(MskBeatTable *self, const MskHost *host, const MskHostContact *contact,
                            bool *ret_is_new);
 
+/** msk_beat_table_peek: the verdict so far, which does not have the host read. */
+MskBeat msk_beat_table_peek(MskBeatTable *self, const char *host_uuid);
+
 void msk_beat_table_forget(MskBeatTable *self, const char *host_uuid);
 
 /* ---- for the reader ---------------------------------------------------------------------- */

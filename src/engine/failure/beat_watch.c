@@ -56,29 +56,24 @@ devices_of(Watch *self, const MskHost *host)
 
 /* ---- the witnesses ----------------------------------------------------------------------- */
 
-static bool
-is_among(const GPtrArray *entries, const char *host_uuid)
-{
-    for (unsigned i = 0; i < entries->len; i++) {
-        if (g_str_equal(((const MskBeatEntry *) entries->pdata[i])->host->uuid, host_uuid)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* They are taken from all over the list, as neighbours in it often share a rack.
  * @tracks: (inout) (element-type MskBeatTrack) */
 static void
 add_witnesses(Watch *self, const GPtrArray *wanted, const char *fsid, GPtrArray *tracks)
 {
     g_autoptr(GPtrArray) heard = g_ptr_array_new();
+    g_autoptr(GHashTable) missing = g_hash_table_new(g_str_hash, g_str_equal);
 
+    for (unsigned i = 0; i < wanted->len; i++) {
+        (void) g_hash_table_add(missing,
+                                ((MskBeatEntry *) wanted->pdata[i])->host->uuid); /* a set */
+    }
     for (unsigned i = 0; self->writers != NULL && i < self->writers->len; i++) {
         MskHeartbeatHost *writer = g_ptr_array_index(self->writers, i);
 
         if (writer->is_on_time && writer->heartbeat.works &&
-            g_str_equal(writer->heartbeat.fsid, fsid) && !is_among(wanted, writer->host_uuid)) {
+            g_str_equal(writer->heartbeat.fsid, fsid) &&
+            !g_hash_table_contains(missing, writer->host_uuid)) {
             g_ptr_array_add(heard, writer);
         }
     }

@@ -31,7 +31,8 @@ typedef struct {
 
     MskDevices devices;
     MskMonoTime devices_read_at;
-    char *fencing_failure; /* (nullable) */
+    bool has_blocklist_as_device; /* when they were read */
+    char *fencing_failure;        /* (nullable) */
     MskMonoTime fencing_ended_at;
     int64_t fencing_pause_us; /* after that failure */
     unsigned devices_hash;    /* of their options */
@@ -74,6 +75,26 @@ check_life(Keeper *self, int64_t max_age_us)
                               &self->check) == MSK_STORE_DONE;
 }
 
+/* The signs of life of a host that has only lost its storage would void that proof at once. And the
+ * time limit of an isolation does not allow cutting working guests off their disks. */
+static bool
+counts_blocklist_as_device(const Keeper *self)
+{
+    const MskHostRecord *record = self->view.status;
+
+    return self->recovery->context->settings->accepts_blocklist && !record->storage.is_cause &&
+           (record->evidence.isolated_at.us == 0 || record->wish.fence != MSK_FENCE_BY_RULES);
+}
+
+static MskDevices
+devices_of(const Keeper *self)
+{
+    return elapsed_us(self->devices_read_at) > MSK_DEVICES_AGE_US ||
+                   self->has_blocklist_as_device != counts_blocklist_as_device(self)
+               ? MSK_DEVICES_UNREAD
+               : self->devices;
+}
+
 static MskGateFacts
 facts_of(const Keeper *self)
 {
@@ -89,8 +110,7 @@ facts_of(const Keeper *self)
         .life = self->check.life,
         .beat = self->check.beat,
         .is_report_fresh = msk_is_later(record->evidence.fresh_until, self->view.now),
-        .devices = elapsed_us(self->devices_read_at) > MSK_DEVICES_AGE_US ? MSK_DEVICES_UNREAD
-                                                                          : self->devices,
+        .devices = devices_of(self),
         .fencing_failure = self->fencing_failure,
         .is_fencing_due =
             elapsed_us(self->fencing_ended_at) >= MAX(self->fencing_pause_us, MSK_FENCE_AGAIN_US) ||
@@ -122,10 +142,8 @@ power_off_facts_of(const Keeper *self)
 static void
 forget_old_facts(Keeper *self)
 {
-    int64_t waited_us = msk_age_us(self->view.status->since, self->view.now);
-
     if (elapsed_us(self->power_read_at) >=
-        CLAMP(waited_us / 10, MSK_POWER_POLL_US, MSK_LONGEST_POWER_POLL_US)) {
+        msk_power_poll_us(self->view.status, self->check.beat, self->view.now)) {
         self->power_read_at = (MskMonoTime){0};
     }
     if (elapsed_us(self->gain_read_at) >= MSK_ROOM_POLL_US) {
@@ -152,7 +170,7 @@ may_use_blocklist(const Keeper *self)
     const MskHostRecord *record = self->view.status;
     MskGateFacts facts = facts_of(self);
 
-    if (!self->recovery->context->settings->accepts_blocklist || !msk_has_stayed_silent(&facts)) {
+    if (!counts_blocklist_as_device(self) || !msk_has_stayed_silent(&facts)) {
         return false;
     }
     if (record->wish.fence != MSK_FENCE_BY_RULES || record->storage.cut_off != NULL) {
@@ -388,8 +406,7 @@ read_devices(Keeper *self)
     g_autoptr(GError) error = NULL;
     const MskRecoveryContext *context = self->recovery->context;
     const MskHostRecord *record = self->view.status;
-    /* The signs of life of a host that has only lost its storage would void that proof at once. */
-    bool with_blocklist = context->settings->accepts_blocklist && !record->storage.is_cause;
+    bool with_blocklist = counts_blocklist_as_device(self);
     MskFencePlan *plan = msk_host_fence_plan(context, self->recovery->host, with_blocklist, &error);
     unsigned hash = 0;
 
@@ -405,6 +422,7 @@ read_devices(Keeper *self)
     }
     self->devices = plan != NULL || error != NULL ? MSK_DEVICES_SOME : MSK_DEVICES_NONE;
     self->devices_read_at = now();
+    self->has_blocklist_as_device = with_blocklist;
     if (error != NULL) {
         g_free(self->fencing_failure);
         self->fencing_failure = g_strdup_printf("Host '%s' cannot be fenced: %s",

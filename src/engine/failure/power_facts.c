@@ -181,6 +181,16 @@ msk_close_interrupted_switch(MskRecovery *recovery, const MskHostRecord *record)
 
 /* ---- what its devices answer ------------------------------------------------------------- */
 
+/* When the heartbeat of an isolated host stops, an operator has probably switched the host off. */
+int64_t
+msk_power_poll_us(const MskHostRecord *record, MskBeat beat, MskRecordTime now)
+{
+    return record->evidence.isolated_at.us != 0 && beat.verdict == MSK_BEAT_STOPPED
+               ? MSK_POWER_POLL_US
+               : CLAMP(msk_age_us(record->since, now) / 10, MSK_POWER_POLL_US,
+                       MSK_LONGEST_POWER_POLL_US);
+}
+
 typedef struct {
     const MskHostRecord *record;
     int64_t took_us; /* of the query */

@@ -35,6 +35,9 @@ bool msk_close_interrupted_switch(MskRecovery *recovery, const MskHostRecord *re
 MskStoreResult msk_note_power(const MskRecoveryContext *context, const MskClaimRef *ref,
                               const MskHostRecord *seen, GError **error);
 
+/** msk_power_poll_us: Returns: how often the devices of a missing host are queried. Pure. */
+int64_t msk_power_poll_us(const MskHostRecord *record, MskBeat beat, MskRecordTime now);
+
 /** msk_note_no_answer: no device of the missing host has told its power, in a query or a fencing
  *  that has lasted from @began until now. @seen, Returns: as above. */
 MskStoreResult msk_note_no_answer(const MskRecoveryContext *context, const MskClaimRef *ref,

@@ -10,6 +10,9 @@
 #include "engine/host/liveness.h"
 #include "engine/host/next_step.h"
 
+/* A storm can hold a thousand hosts, and each query is a process. */
+static MskLimit of_held_hosts = MSK_LIMIT(32);
+
 struct MskPowerQuery {
     MskRecovery *recovery;
     MskHostRecord *record; /* when it began */
@@ -71,6 +74,9 @@ run(void *data)
         self->is_stored =
             msk_note_no_answer(context, ref, self->record, began, NULL) == MSK_STORE_DONE;
     }
+    if (!self->is_fencing) {
+        msk_limit_leave(&of_held_hosts);
+    }
     g_mutex_lock(&self->lock);
     self->has_ended = true;
     msk_task_wake(&self->changed);
@@ -80,6 +86,9 @@ run(void *data)
 MskPowerQuery *
 msk_power_query_start(MskRecovery *recovery, const MskHostRecord *record, bool is_fencing)
 {
+    if (!is_fencing && !msk_limit_try(&of_held_hosts)) {
+        return NULL;
+    }
     MskPowerQuery *self = g_new0(MskPowerQuery, 1);
 
     self->recovery = recovery;

@@ -16,7 +16,7 @@
 typedef struct MskPowerQuery MskPowerQuery;
 
 /** msk_power_query_start: @is_fencing: the host has passed the gates before "fencing", and a proof
- *  keeps it past them. */
+ *  keeps it past them. Returns: (nullable) NULL if it has not, and too many such queries run. */
 MskPowerQuery *msk_power_query_start(MskRecovery *recovery, const MskHostRecord *record,
                                      bool is_fencing);
 

@@ -16,6 +16,8 @@
 /* Listing the services of a large cloud keeps Nova busy, but for no more than a tenth of the time.
  */
 #define IDLE_FACTOR 10
+/* If more hosts are overdue in Nova alone, RabbitMQ has failed, and their heartbeats can wait. */
+#define MAX_READ_EARLY 100u
 
 struct MskSilenceWatch {
     _Atomic int64_t interval_us;
@@ -141,9 +143,12 @@ read_quiet(const MskRecoveryContext *context, const MskHostOverview *overview, M
 
     contact->is_shutting_down = contact->is_shutting_down || has_announced_shutdown(overview, host);
     /* While its check-ins go on, only its nova-compute or libvirtd has failed, or RabbitMQ. */
+    bool has_checked_in_since =
+        life->checked_us - life->silent_since_us - msk_age_us(contact->seen_at, overview->now) >=
+        life->interval_us + MSK_SILENCE_POLL_US;
+
     if (!msk_contact_is_on_time(contact) ||
-        life->checked_us - life->silent_since_us - msk_age_us(contact->seen_at, overview->now) <
-            life->interval_us + MSK_SILENCE_POLL_US) {
+        (!has_checked_in_since && quiet->len <= MAX_READ_EARLY)) {
         msk_read_beat(context, self->record, &self->check);
     }
     return MSK_STORE_DONE;

@@ -4,6 +4,7 @@
 #include "engine/loop/host_watch.h"
 
 #include "base/log.h"
+#include "engine/core/beat_table.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/life_check.h"
 #include "engine/core/records.h"
@@ -496,11 +497,12 @@ query_power(const MskJob *job)
 }
 
 static void
-start_power_query(MskJobs *jobs, const MskHostRecord *record, MskRecordTime now)
+start_power_query(const MskRecoveryContext *context, MskJobs *jobs, const MskHostRecord *record,
+                  MskRecordTime now)
 {
     g_autofree char *key = g_strconcat("power of ", record->host->uuid, NULL);
     int64_t pause_us =
-        CLAMP(msk_age_us(record->since, now) / 10, MSK_POWER_POLL_US, MSK_LONGEST_POWER_POLL_US);
+        msk_power_poll_us(record, msk_beat_table_peek(context->beats, record->host->uuid), now);
 
     if (msk_jobs_is_due(jobs, key, pause_us)) {
         msk_jobs_start(jobs, key, query_power, msk_host_record_copy(record),
@@ -605,7 +607,7 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     MskHostQueries queries = msk_host_queries(&facts, down != NULL);
 
     if (queries.power) {
-        start_power_query(jobs, record, overview->now);
+        start_power_query(context, jobs, record, overview->now);
     }
     /* On plain KVM hosts the inventory follows each instance that leaves a host. */
     if (queries.arrivals && !context->host_backend->has_placements) {

@@ -261,7 +261,7 @@ def test_a_storm_during_a_pause_needs_its_release():
         done(site.services, "recovery resume")
         for name in RACK:
             assert wait_for(site, name, "suspect", "storm")["until"] is None
-        assert site.agents.runs() == []
+        assert "off" not in site.agents.verbs()
         done(site.services, "recovery release cmp2")
         site.finish(reports["cmp2"])
         assert [machines[name].runs() for name in RACK] == [True, False, True]
@@ -330,7 +330,7 @@ def test_maintenance_outlasts_a_cancelled_recovery():
             site.report()
         site.services.wait_for_turns()
         assert "is on maintenance" in refused(site, f"recovery retry {report}")
-        assert host_of(site, "cmp1")["state"] == "maintenance" and site.agents.runs() == []
+        assert host_of(site, "cmp1")["state"] == "maintenance" and "off" not in site.agents.verbs()
         check_untouched(nova)
 
 
