@@ -217,9 +217,15 @@ ask_gates(Keeper *self, MskGateAnswer *ret)
     MskGateFacts gate_facts = facts_of(self);
 
     *ret = msk_ask_gates(&gate_facts, NULL);
-    /* A host that is only to be queried needs no questions, unless its own device is suspect. */
-    if (ret->position != MSK_GATE_NEEDS_FENCING ||
-        (is_only_queried(self) && self->view.status->power.victim == NULL)) {
+    /* A host that is only to be queried needs no questions, unless its own device is suspect. And
+     * one lost answer of Nova does not interrupt a wait that a question has begun. */
+    bool is_asked = ret->position == MSK_GATE_NEEDS_FENCING
+                        ? !is_only_queried(self) || self->view.status->power.victim != NULL
+                        : ret->gate == MSK_WAIT_PROOF && ret->position == MSK_GATE_CLOSED &&
+                              self->check.life.verdict == MSK_LIFE_UNREACHABLE &&
+                              self->others != NULL;
+
+    if (!is_asked) {
         g_clear_pointer(&self->others, g_ptr_array_unref);
         return true;
     }
@@ -228,8 +234,14 @@ ask_gates(Keeper *self, MskGateAnswer *ret)
         return false;
     }
     const MskPowerOffFacts facts = power_off_facts_of(self);
+    MskGateAnswer answer = msk_judge_power_off(&facts);
 
-    *ret = msk_judge_power_off(&facts);
+    if (ret->position == MSK_GATE_CLOSED && answer.position == MSK_GATE_NEEDS_FENCING) {
+        g_clear_pointer(&self->others, g_ptr_array_unref);
+    } else {
+        msk_gate_answer_clear(ret);
+        *ret = answer;
+    }
     return true;
 }
 
