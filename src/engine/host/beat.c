@@ -37,16 +37,17 @@ was_written_until_the_end(const MskBeatTrack *self)
 static MskBeat
 judge_readings(const MskBeatTrack *self, int64_t now_us)
 {
-    int64_t unchanged_us = self->read_us - self->unchanged_since_us;
+    int64_t unchanged_us =
+        self->unchanged_since_us != 0 ? self->read_us - self->unchanged_since_us : 0;
+    bool advances = self->changed_us != 0 && self->read_us - self->changed_us < MSK_BEAT_STOPPED_US;
 
     if (self->is_useless) {
         return (MskBeat){.verdict = MSK_BEAT_UNKNOWN};
     }
-    if (!has_recent_reading(self, now_us) ||
-        (unchanged_us < MSK_BEAT_STOPPED_US && !self->has_advanced)) {
+    if (!has_recent_reading(self, now_us) || (unchanged_us < MSK_BEAT_STOPPED_US && !advances)) {
         return (MskBeat){.verdict = MSK_BEAT_PENDING};
     }
-    if (unchanged_us < MSK_BEAT_STOPPED_US) {
+    if (advances) {
         bool serves =
             g_str_equal(self->value.boot, self->boot) && self->value.uplink != MSK_UPLINK_DEAD;
 
@@ -68,6 +69,14 @@ note_verdict(MskBeatTrack *self, int64_t now_us)
     }
 }
 
+/* Ceph can answer reads while it takes no writes. When that ends, the first host to write again
+ * must not make the whole time count against the others. */
+static bool
+has_nobody_written(const MskBeatTrack *self)
+{
+    return self->read_us - MAX(self->unchanged_since_us, self->witnessed_us) >= 2 * WRITE_US;
+}
+
 bool
 msk_beat_track_add(MskBeatTrack *self, const MskHeartbeatReading *reading, int64_t now_us)
 {
@@ -77,13 +86,18 @@ msk_beat_track_add(MskBeatTrack *self, const MskHeartbeatReading *reading, int64
 
     self->is_useless =
         reading->result == MSK_HEARTBEAT_MISSING || reading->result == MSK_HEARTBEAT_INVALID;
-    if (reading->result != MSK_HEARTBEAT_READ || reading->took_us > PROMPT_US) {
-        self->read_us = 0;
+    if (reading->result != MSK_HEARTBEAT_READ) {
+        self->unchanged_since_us = 0;
         return false;
     }
-    if (!follows || !is_same) {
+    /* A counter that rises shows that the host runs, however busy Ceph is. */
+    if (follows && !is_same) {
+        self->changed_us = now_us;
+    }
+    if (reading->took_us > PROMPT_US) {
+        self->unchanged_since_us = 0;
+    } else if (!follows || !is_same || self->unchanged_since_us == 0 || has_nobody_written(self)) {
         self->unchanged_since_us = now_us;
-        self->has_advanced = follows;
     }
     self->value = reading->value;
     self->read_us = now_us;
@@ -113,10 +127,10 @@ msk_beat_track_judge(const MskBeatTrack *self, int64_t now_us)
 int64_t
 msk_beat_track_due_us(const MskBeatTrack *self, int64_t began_us)
 {
-    bool is_read = self->read_us != 0;
+    bool is_read = self->unchanged_since_us != 0;
     int64_t decisive_us = self->unchanged_since_us + MSK_BEAT_STOPPED_US;
 
-    if ((is_read && self->has_advanced && self->read_us == self->unchanged_since_us) ||
+    if ((is_read && self->read_us == self->changed_us) ||
         msk_beat_track_judge(self, began_us).verdict == MSK_BEAT_UNKNOWN) {
         return began_us + 2 * WRITE_US;
     }

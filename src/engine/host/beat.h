@@ -35,11 +35,13 @@ typedef struct {
     int64_t decided_us;              /* when it began, or last had a verdict */
 
     MskHeartbeat value;
-    int64_t read_us;            /* of the value; 0: the last reading has failed, or was slow */
-    int64_t unchanged_since_us; /* all readings since then had that value */
-    bool has_advanced;          /* the reading before those had another */
-    int64_t witnessed_us;       /* when the counter of another host was last seen to rise */
-    bool is_useless;            /* the object is missing or no heartbeat, or nothing can read it */
+    int64_t read_us;    /* of the value; 0: never */
+    int64_t changed_us; /* when a reading last differed from the one before; 0: never */
+    /* All readings since then were prompt and had that value, and other hosts went on writing. 0 if
+     * the last one has failed, or was slow. */
+    int64_t unchanged_since_us;
+    int64_t witnessed_us; /* when the counter of another host was last seen to rise */
+    bool is_useless;      /* the object is missing or no heartbeat, or nothing can read it */
 } MskBeatTrack;
 
 MskBeatTrack msk_beat_track(const MskHeartbeatReport *report, const char *boot, int64_t now_us);

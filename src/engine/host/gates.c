@@ -109,8 +109,11 @@ check_isolated(const MskGateFacts *facts)
 static MskGateAnswer
 check_beat_is_read(const MskGateFacts *facts)
 {
-    return heeds_beat(facts) && facts->beat.verdict == MSK_BEAT_PENDING &&
-                   facts->view->status->evidence.isolated_at.us == 0
+    /* A host whose heartbeat advances is not isolated for as long as its monitors are heard. */
+    bool may_run =
+        facts->beat.verdict == MSK_BEAT_PENDING || facts->beat.verdict == MSK_BEAT_ADVANCES;
+
+    return heeds_beat(facts) && may_run && facts->view->status->evidence.isolated_at.us == 0
                ? answer(MSK_GATE_CLOSED, 0, "the storage heartbeat of host '%s' is being read",
                         host_of(facts))
                : quietly_open;
