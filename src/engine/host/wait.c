@@ -299,12 +299,18 @@ kind_of(const MskHostRecord *record)
 }
 
 /* A wait that should take seconds has gone on for minutes. An operator who has just asked for the
- * fencing is watching it, and an evacuation takes as long as it takes. */
+ * fencing is watching it, and an evacuation takes as long as it takes. The minutes at an earlier
+ * gate count neither against the first fencing, nor against the moment before it. */
 static bool
 is_overdue(const MskHostRecord *record, MskWaitKind kind, MskRecordTime now)
 {
     MskRecordTime since = msk_later_of(record->evidence.missing_since, record->evidence.proof_at);
 
+    if (kind == MSK_WAIT_AGENTS && record->attempts.n_failed == 0) {
+        since = msk_later_of(since, msk_later_of(record->since, record->power.switch_began_at));
+    } else if (kind == MSK_WAIT_CHECK_IN) {
+        since = msk_later_of(since, record->power.reached_at);
+    }
     return kind != MSK_WAIT_NONE && kind != MSK_WAIT_EVACUATION &&
            (kind != MSK_WAIT_AGENTS || record->wish.fence == MSK_FENCE_BY_RULES) &&
            msk_age_us(since, now) >= MSK_PROOF_PATIENCE_US;
