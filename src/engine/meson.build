@@ -53,6 +53,7 @@ foreach name : [
     'core/instance_notice', 'core/should_run', 'core/outage_log',
     'core/engine_metrics', 'core/triage', 'core/versioned_events', 'core/wishes', 'host/gates',
     'host/liveness', 'host/next_step', 'host/readiness', 'host/silence', 'host/storage_step',
+    'host/beat', 'host/power_off', 'host/wait', 'order/start_rules',
     'instance/next_step', 'instance/restart_decision',
     'libvirt/guest_facts', 'libvirt/host_boot', 'loop/engine_lock', 'move/pace',
     'nova/evacuation_step', 'nova/heartbeats', 'nova/instance_actions', 'nova/nova_facts',

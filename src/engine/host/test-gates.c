@@ -144,14 +144,16 @@ ask(const World *self, MskGateAnswer *ret)
 #define OFF       MSK_PROOF_POWERED_OFF
 #define CONFIRMED MSK_PROOF_CONFIRMED
 
-static const struct {
+typedef struct {
     unsigned flags;
     MskProofKind proof;
     const char *gate; /* (nullable) */
     MskGatePosition position;
     const char *reason; /* (nullable) a part of it */
     int64_t until_us;
-} cases[] = {
+} Case;
+
+static const Case cases[] = {
     {0, OFF, PASSES},
     {PAUSED, CONFIRMED, HELD_UNTIL("paused", "ann paused it")},
     {PAUSED | IN_FENCING | RELEASED | DEVICES, NONE, HELD_UNTIL("paused", "ann")},
@@ -217,29 +219,172 @@ static const struct {
     {NO_HEARTBEAT_AGE | NO_NOVA, NONE, HELD("heartbeat", "not known to be dead")},
 };
 
+/* How a case with a storage heartbeat differs further. */
+enum {
+    ISOLATED = 1 << 0,    /* for 100 s */
+    LIMIT_AHEAD = 1 << 1, /* isolation_timeout */
+    LIMIT_PASSED = 1 << 2,
+    REQUESTED = 1 << 3, /* host fence */
+    LOST_STORAGE = 1 << 4,
+};
+
+#define BEAT(verdict)        MSK_BEAT_##verdict, 0, false
+#define STOPPED(s)           MSK_BEAT_STOPPED, MSK_SECONDS(s), false
+#define STOPPED_BLOCKABLE(s) MSK_BEAT_STOPPED, MSK_SECONDS(s), true
+
+static const struct {
+    const char *name;
+    MskBeat beat;
+    unsigned more;
+    Case rest;
+} beats[] = {
+    {"the heartbeat is being read",
+     {BEAT(PENDING)},
+     0,
+     {DEVICES, NONE, HELD("isolation_check", "is being read")}},
+    {"that also holds a host without a device",
+     {BEAT(PENDING)},
+     0,
+     {DEAD, NONE, HELD("isolation_check", "is being read")}},
+    {"and a release does not skip it",
+     {BEAT(PENDING)},
+     0,
+     {DEVICES | RELEASED, NONE, HELD("isolation_check", "is being read")}},
+    {"a host that is off waits for no reading", {BEAT(PENDING)}, 0, {DEVICES, OFF, PASSES}},
+    {"nor does one that an operator has fenced",
+     {BEAT(PENDING)},
+     REQUESTED,
+     {DEVICES, NONE, NEEDS(FENCING)}},
+    {"it advances, and the host is still heard",
+     {BEAT(ADVANCES)},
+     0,
+     {DEVICES, NONE, HELD("isolation_check", "is being read")}},
+    {"it has stopped", {STOPPED(6)}, 0, {DEVICES, NONE, NEEDS(FENCING)}},
+    {"which is no proof",
+     {STOPPED(600)},
+     0,
+     {LIBVIRT | DEAD, NONE, HELD("fencing", "no fence device")}},
+    {"and opens no other gate",
+     {STOPPED(600)},
+     0,
+     {DEVICES | SEGMENT_STORM, NONE, HELD_UNTIL("storm", "3 of 4 hosts")}},
+    {"the uplink is dead", {BEAT(ADVANCES_IN_VAIN)}, 0, {DEVICES, NONE, NEEDS(FENCING)}},
+
+    {"an isolated host",
+     {BEAT(ADVANCES)},
+     ISOLATED,
+     {DEVICES | DEAD, NONE, HELD("isolated", "probably working")}},
+    {"without a device", {BEAT(ADVANCES)}, ISOLATED, {DEAD, NONE, HELD("isolated", "working")}},
+    {"with fallback_to_heartbeat",
+     {BEAT(ADVANCES)},
+     ISOLATED,
+     {DEVICES | FENCING_FAILED | FALLS_BACK | DEAD, NONE, HELD("isolated", "working")}},
+    {"in a storm no power-off is announced for it",
+     {BEAT(ADVANCES)},
+     ISOLATED,
+     {DEVICES | SEGMENT_STORM, NONE, HELD("isolated", "working")}},
+    {"a release does not end its isolation",
+     {BEAT(ADVANCES)},
+     ISOLATED,
+     {DEVICES | RELEASED, NONE, HELD("isolated", "working")}},
+    {"nor does a heartbeat that cannot be read",
+     {BEAT(UNKNOWN)},
+     ISOLATED,
+     {DEVICES | DEAD, NONE, HELD("isolated", "working")}},
+    {"nor one that has just stopped",
+     {STOPPED_BLOCKABLE(59)},
+     ISOLATED,
+     {DEVICES | DEAD, NONE, HELD("isolated", "working")}},
+    {"an operator has it fenced",
+     {BEAT(ADVANCES)},
+     ISOLATED | REQUESTED,
+     {DEVICES | DEAD, NONE, NEEDS(FENCING)}},
+    {"and if that fails, Nova's heartbeats do not decide",
+     {BEAT(ADVANCES)},
+     ISOLATED | REQUESTED,
+     {DEVICES | FENCING_FAILED | FALLS_BACK | DEAD, NONE, HELD("fencing", "refused")}},
+    {"a host that has lost a storage is not held",
+     {BEAT(ADVANCES)},
+     LOST_STORAGE,
+     {DEVICES, NONE, NEEDS(FENCING)}},
+    {"the isolation is limited",
+     {BEAT(ADVANCES)},
+     ISOLATED | LIMIT_AHEAD,
+     {DEVICES | DEAD, NONE, HELD_UNTIL("isolated", "working")}},
+    {"the limit has passed",
+     {BEAT(ADVANCES)},
+     ISOLATED | LIMIT_PASSED,
+     {DEVICES | DEAD, NONE, NEEDS(FENCING)}},
+    {"but nothing can power the host off",
+     {BEAT(ADVANCES)},
+     ISOLATED | LIMIT_PASSED,
+     {DEAD, NONE, HELD("isolated", "working")}},
+
+    {"the BMC has failed, and the blocklist is seconds away",
+     {STOPPED_BLOCKABLE(19)},
+     0,
+     {DEVICES | FENCING_FAILED | SILENT, NONE, HELD("isolation_check", "blocklist")}},
+    {"its time has come",
+     {STOPPED_BLOCKABLE(20)},
+     0,
+     {DEVICES | FENCING_FAILED | FENCING_DUE | SILENT, NONE, NEEDS(FENCING)}},
+    {"a BMC does not wait for it", {STOPPED_BLOCKABLE(6)}, 0, {DEVICES, NONE, NEEDS(FENCING)}},
+    {"the site has no blocklist",
+     {STOPPED(19)},
+     0,
+     {DEVICES | FENCING_FAILED | SILENT, NONE, HELD("fencing", "refused")}},
+};
+
+/* Returns: the bit of the gate that is closed, or 0. */
+static unsigned
+check_answer(const World *world, const Case *row)
+{
+    g_auto(MskGateAnswer) answer = {0};
+    const char *gate = ask(world, &answer);
+
+    g_assert_cmpstr(gate, ==, row->gate);
+    g_assert_cmpint(answer.position, ==, row->position);
+    g_assert_cmpint(answer.until.wall_us, ==, row->until_us);
+    if (row->position != MSK_GATE_CLOSED) {
+        return 0;
+    }
+    g_assert_true(answer.reason != NULL && strstr(answer.reason, row->reason) != NULL);
+    return 1U << answer.gate;
+}
+
+static void
+add_beat(World *self, MskBeat beat, unsigned more)
+{
+    static char kind[] = "powered_off";
+
+    self->facts.beat = beat;
+    self->status.evidence.proof_kind = self->facts.proof.kind == OFF ? kind : NULL;
+    self->status.evidence.isolated_at.us = more & ISOLATED ? NOW_US - MSK_SECONDS(100) : 0;
+    self->status.wish.fence = more & REQUESTED ? MSK_FENCE_REQUESTED : MSK_FENCE_BY_RULES;
+    self->status.storage.is_cause = more & LOST_STORAGE;
+    if (more & (LIMIT_AHEAD | LIMIT_PASSED)) {
+        self->settings.isolation_timeout_us = MSK_SECONDS(more & LIMIT_AHEAD ? 400 : 100);
+    }
+}
+
 static void
 test_which_gate_holds(void)
 {
-    unsigned closed = 0;
+    unsigned closed = 1U << MSK_WAIT_NONE;
+    World world;
 
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
-        World world;
-        g_auto(MskGateAnswer) answer = {0};
-
+        g_test_message("case %zu", i);
         world_init(&world, cases[i].flags, cases[i].proof);
-        const char *gate = ask(&world, &answer);
-
-        g_test_message("case %zu: %s", i, answer.reason != NULL ? answer.reason : "");
-        g_assert_cmpstr(gate, ==, cases[i].gate);
-        g_assert_cmpint(answer.position, ==, cases[i].position);
-        g_assert_cmpint(answer.until.wall_us, ==, cases[i].until_us);
-        if (cases[i].position == MSK_GATE_CLOSED) {
-            g_assert_true(answer.reason != NULL && strstr(answer.reason, cases[i].reason) != NULL);
-            closed |= 1U << answer.gate;
-        }
+        closed |= check_answer(&world, &cases[i]);
     }
-    /* A new gate needs a case. Those of the storage heartbeat have a test of their own. */
-    closed |= 1U << MSK_WAIT_NONE | 1U << MSK_WAIT_ISOLATED | 1U << MSK_WAIT_ISOLATION_CHECK;
+    for (size_t i = 0; i < G_N_ELEMENTS(beats); i++) {
+        g_test_message("%s", beats[i].name);
+        world_init(&world, beats[i].rest.flags, beats[i].rest.proof);
+        add_beat(&world, beats[i].beat, beats[i].more);
+        closed |= check_answer(&world, &beats[i].rest);
+    }
+    /* A new gate needs a case. */
     g_assert_cmphex(closed, ==, (1U << MSK_WAIT_DEVICE) - 1);
 }
 

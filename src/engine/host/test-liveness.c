@@ -26,12 +26,46 @@ typedef enum {
     SIGNS_STOP,
     NOVA_SAYS_DEAD,
     NOVA_UNREACHABLE,
+    /* checks of a host whose backend is silent */
+    SPEAKS,             /* a host of Corosync has just checked in */
+    SPOKE_BEFORE,       /* its last check-in is older than the report */
+    SPEAKS_AT_SHUTDOWN, /* that check-in announces one, and its storage heartbeat advances */
+    SPEAKS_UNDER_CONSUL,
+    DIES_OUTSIDE, /* Nova says that it is dead, and Corosync still misses it */
+    BEAT_ADVANCES,
+    BEAT_IN_VAIN,
+    BEAT_UNREADABLE,
+    BEAT_STOPPED_59_S,
+    BEAT_STOPPED_60_S,
 } Kind;
 
 typedef struct {
     Kind kind;
     int at_s;
 } Step;
+
+static void
+add_witnesses(MskLifeCheck *seen, const MskHostRecord *record, Kind kind)
+{
+    static const MskBeat beats[] = {
+        [SPEAKS_AT_SHUTDOWN] = {.verdict = MSK_BEAT_ADVANCES},
+        [BEAT_ADVANCES] = {.verdict = MSK_BEAT_ADVANCES},
+        [BEAT_IN_VAIN] = {.verdict = MSK_BEAT_ADVANCES_IN_VAIN},
+        [BEAT_STOPPED_59_S] = {.verdict = MSK_BEAT_STOPPED, .stopped_us = MSK_SECONDS(59)},
+        [BEAT_STOPPED_60_S] = {.verdict = MSK_BEAT_STOPPED, .stopped_us = MSK_SECONDS(60)},
+    };
+    bool speaks = kind <= SPEAKS_UNDER_CONSUL && kind != SPOKE_BEFORE;
+
+    seen->beat = beats[kind];
+    seen->life.verdict = kind == DIES_OUTSIDE ? MSK_LIFE_DEAD : MSK_LIFE_UP;
+    seen->contact = (MskHostContact){
+        .now = seen->now,
+        .seen_at = speaks ? seen->now : msk_time_add(record->evidence.reported_at, -MSK_SECONDS(1)),
+        .interval_us = MSK_SECONDS(15),
+        .is_shutting_down = kind == SPEAKS_AT_SHUTDOWN,
+        .cluster = MSK_CLUSTER_LOST,
+        .is_in_corosync = kind != SPEAKS_UNDER_CONSUL};
+}
 
 static void
 check(MskHostRecord *record, Kind kind, MskRecordTime at)
@@ -52,6 +86,9 @@ check(MskHostRecord *record, Kind kind, MskRecordTime at)
         seen.life.alive_after_us =
             kind == UNWATCHED_HEARTBEAT ? seen.watched_since.mono_us - 1 : mono_us;
         seen.life.signs = kind == STEADY_HEARTBEAT ? MSK_SIGNS_STEADY : MSK_SIGNS_UNKNOWN;
+    } else if (kind >= SPEAKS) {
+        record->state = msk_host_is_alive(record) ? MSK_HOST_IN_SERVICE : MSK_HOST_SUSPECT;
+        add_witnesses(&seen, record, kind);
     } else if (kind == NOVA_UNREACHABLE) {
         seen.life.verdict = MSK_LIFE_UNREACHABLE;
     } else {
@@ -108,7 +145,8 @@ describe(const MskHostRecord *record, int now_s)
     return g_strconcat(
         absences[evidence->absence], msk_host_proof(record).kind != MSK_PROOF_NONE ? " proof" : "",
         !is_alive && evidence->fresh_until.us > MSK_SECONDS(10000 + now_s) ? " fresh" : "",
-        evidence->service_failed_at.us != 0 ? " degraded" : "", NULL);
+        evidence->service_failed_at.us != 0 ? " degraded" : "",
+        evidence->isolated_at.us != 0 ? " isolated" : "", NULL);
 }
 
 static const struct {
@@ -200,6 +238,40 @@ static const struct {
      "alive degraded"},
     {"its last heartbeat", {{SERVICE_DIED, 0}, {HEARTBEAT, 1}}, "alive degraded"},
     {"it runs again", {{SERVICE_DIED, 0}, {STEADY_HEARTBEAT, 30}}, "alive"},
+
+    {"it speaks after it has left Corosync", {{REPORT, 0}, {SPEAKS, 2}}, "alive"},
+    {"a check-in can be stored a second late", {{REPORT, 0}, {SPEAKS, 1}}, "failed fresh"},
+    {"it has only spoken before", {{REPORT, 0}, {SPOKE_BEFORE, 1}}, "failed fresh"},
+    {"Consul can mean another network", {{REPORT, 0}, {SPEAKS_UNDER_CONSUL, 2}}, "failed fresh"},
+    {"a host that shuts down is neither back nor isolated",
+     {{REPORT, 0}, {SPEAKS_AT_SHUTDOWN, 2}},
+     "failed fresh"},
+    {"it has spoken, and dies a day later",
+     {{REPORT, 0}, {SPEAKS, 2}, {DIES_OUTSIDE, 86400}},
+     "failed"},
+
+    {"its storage heartbeat advances", {{REPORT, 0}, {BEAT_ADVANCES, 40}}, "failed isolated"},
+    {"without an uplink", {{REPORT, 0}, {BEAT_IN_VAIN, 40}}, "failed"},
+    {"a host that is heard is not isolated", {{BEAT_ADVANCES, 40}}, "alive"},
+    {"the heartbeat voids no proof", {{PROOF, 0}, {BEAT_ADVANCES, 40}}, "failed proof"},
+    {"and is none", {{REPORT, 0}, {BEAT_STOPPED_60_S, 70}}, "failed"},
+    {"an isolation outlasts an outage of Ceph",
+     {{REPORT, 0}, {BEAT_ADVANCES, 40}, {BEAT_UNREADABLE, 900}},
+     "failed isolated"},
+    {"and a stop of 59 s",
+     {{REPORT, 0}, {BEAT_ADVANCES, 40}, {BEAT_STOPPED_59_S, 100}},
+     "failed isolated"},
+    {"and further reports",
+     {{REPORT, 0}, {BEAT_ADVANCES, 40}, {REPORT, 60}, {BEAT_UNREADABLE, 100}},
+     "failed isolated"},
+    {"a stop of a minute ends it",
+     {{REPORT, 0}, {BEAT_ADVANCES, 40}, {BEAT_STOPPED_60_S, 100}},
+     "failed"},
+    {"so does the loss of the uplink",
+     {{REPORT, 0}, {BEAT_ADVANCES, 40}, {BEAT_IN_VAIN, 100}},
+     "failed"},
+    {"or a proof", {{REPORT, 0}, {BEAT_ADVANCES, 40}, {PROOF, 100}}, "failed proof"},
+    {"or the host's return", {{REPORT, 0}, {BEAT_ADVANCES, 40}, {HEARTBEAT, 100}}, "alive"},
 };
 
 static void
@@ -313,6 +385,46 @@ test_lost_return(void)
     }
 }
 
+static void
+test_a_bmc_answers_again(void)
+{
+    static const struct {
+        const char *name;
+        int outages_s[2]; /* each ends with "on", after 1000 s and 2000 s */
+        bool fails_anew;  /* between the two */
+        int reached_s;    /* when the host's minute to be heard has begun; 0: never */
+    } bmcs[] = {
+        {"it has always answered", {0, 0}, false, 0},
+        {"it was busy for a moment", {5, 0}, false, 0},
+        {"it was unreachable", {360, 0}, false, 1000},
+        {"a BMC that comes and goes does not delay the fencing again", {360, 360}, false, 1000},
+        {"the next failure has its own minute", {360, 360}, true, 2000},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(bmcs); i++) {
+        g_autoptr(MskHostRecord) record = g_new0(MskHostRecord, 1);
+
+        g_test_message("%s", bmcs[i].name);
+        take(record, (Step){REPORT, 0});
+        for (int k = 0; k < 2; k++) {
+            MskRecordTime now = {MSK_SECONDS(10000 + 1000 * (k + 1))};
+
+            if (k > 0 && bmcs[i].fails_anew) {
+                take(record, (Step){STARTED, 1100});
+                take(record, (Step){REPORT, 1500});
+            }
+            if (bmcs[i].outages_s[k] != 0) {
+                record->power.unanswered_since =
+                    msk_time_add(now, -MSK_SECONDS(bmcs[i].outages_s[k]));
+            }
+            msk_liveness_add_power(record, now);
+            g_assert_cmpint(record->power.unanswered_since.us, ==, 0);
+        }
+        g_assert_cmpint(record->power.reached_at.us, ==,
+                        bmcs[i].reached_s != 0 ? MSK_SECONDS(10000 + bmcs[i].reached_s) : 0);
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -321,5 +433,6 @@ main(int argc, char **argv)
     g_test_add_func("/liveness/no_proof_survives_a_sign", test_no_proof_survives_a_sign);
     g_test_add_func("/liveness/unconfirmed_reports", test_unconfirmed_reports);
     g_test_add_func("/liveness/lost_return", test_lost_return);
+    g_test_add_func("/liveness/a_bmc_answers_again", test_a_bmc_answers_again);
     return g_test_run();
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/silence.h"
 
+#include "engine/host/wait.h"
 #include "engine/settings/time_limits.h"
 
 #define NOW_S   100000
@@ -23,7 +24,19 @@ typedef struct {
     bool is_option_off;
     bool is_new; /* the record does not have it as missing yet */
     bool has_service_died;
+    bool has_stopped_with_peers; /* its heartbeats, by an outage of RabbitMQ */
+    bool has_no_interval;        /* Nova's time stamp does not follow its heartbeats */
+    bool is_plain_kvm;
+    MskBeat storage_beat;
+    int isolated_s;
+    int isolation_timeout_s;
+    enum { BMC_NOT_ASKED, BMC_SAYS_ON, BMC_UNREACHABLE } bmc;
 } Case;
+
+#define STOPPED(s)                                                                                 \
+    .storage_beat.verdict = MSK_BEAT_STOPPED, .storage_beat.stopped_us = MSK_SECONDS(s)
+#define BLOCKABLE(s) STOPPED(s), .storage_beat.can_block = true
+#define SILENT(s)    .beat_s = (s), .check_in_s = (s)
 
 static const Case cases[] = {
     {"one missed heartbeat", MSK_SILENCE_NONE, .beat_s = 15, .check_in_s = 25},
@@ -86,6 +99,96 @@ static const Case cases[] = {
      .cluster = MSK_CLUSTER_LEFT},
     {"after absence_wait", MSK_SILENCE_FENCEABLE, .beat_s = 301, .check_in_s = 301,
      .is_shutting_down = true},
+
+    {"frozen during an outage of RabbitMQ", MSK_SILENCE_FENCEABLE, .beat_s = 400, .check_in_s = 200,
+     .peers_beat_s = 61, .has_stopped_with_peers = true},
+    {"the others have not been back for a minute", MSK_SILENCE_MISSING, .beat_s = 400,
+     .check_in_s = 200, .peers_beat_s = 55, .has_stopped_with_peers = true},
+    {"nova-compute had died before that outage", MSK_SILENCE_MISSING, .beat_s = 400,
+     .check_in_s = 200, .peers_beat_s = 61},
+    {"nova-compute did not come back, and the monitor died later", MSK_SILENCE_MISSING,
+     .beat_s = 600, .check_in_s = 100, .peers_beat_s = 300, .has_stopped_with_peers = true},
+
+    {"three signals for 30 s", MSK_SILENCE_FENCEABLE, SILENT(30), STOPPED(6)},
+    {"on a plain KVM host", MSK_SILENCE_FENCEABLE, SILENT(30), STOPPED(6), .is_plain_kvm = true},
+    {"three signals for 29 s", MSK_SILENCE_MISSING, SILENT(29), STOPPED(6)},
+    {"the last check-in is later", MSK_SILENCE_MISSING, .beat_s = 35, .check_in_s = 29, STOPPED(6)},
+    {"not for twice its report_interval", MSK_SILENCE_NONE, SILENT(39), STOPPED(20),
+     .report_interval_s = 20},
+    {"for that, measured to within a poll", MSK_SILENCE_FENCEABLE, SILENT(48), STOPPED(20),
+     .report_interval_s = 20},
+    {"Nova's time stamp does not follow its heartbeats", MSK_SILENCE_NONE, SILENT(59), STOPPED(40),
+     .has_no_interval = true},
+    {"the storage heartbeat cannot be read", MSK_SILENCE_MISSING, SILENT(59)},
+    {"it advances without an uplink", MSK_SILENCE_FENCEABLE, SILENT(61),
+     .storage_beat.verdict = MSK_BEAT_ADVANCES_IN_VAIN},
+    {"three signals, without the option", MSK_SILENCE_MISSING, SILENT(600), STOPPED(500),
+     .is_option_off = true},
+    {"three signals after an announced shutdown", MSK_SILENCE_NONE, SILENT(290), STOPPED(280),
+     .is_shutting_down = true},
+    {"only the storage heartbeat", MSK_SILENCE_NONE, SILENT(5), BLOCKABLE(600)},
+
+    {"isolated", MSK_SILENCE_MISSING, SILENT(600), .isolated_s = 570},
+    {"isolated, with a limit", MSK_SILENCE_MISSING, SILENT(600), .isolated_s = 570,
+     .isolation_timeout_s = 571},
+    {"isolated for too long", MSK_SILENCE_FENCEABLE, SILENT(600), .isolated_s = 570,
+     .isolation_timeout_s = 570},
+
+    {"both power cords", MSK_SILENCE_BLOCKABLE, SILENT(35), BLOCKABLE(20), .bmc = BMC_UNREACHABLE,
+     .is_option_off = true},
+    {"its heartbeat has stopped for 19 s", MSK_SILENCE_MISSING, SILENT(35), BLOCKABLE(19),
+     .bmc = BMC_UNREACHABLE, .is_option_off = true},
+    {"its BMC has yet to fail", MSK_SILENCE_MISSING, SILENT(35), BLOCKABLE(20),
+     .is_option_off = true},
+    {"its BMC says on", MSK_SILENCE_MISSING, SILENT(600), BLOCKABLE(500), .bmc = BMC_SAYS_ON,
+     .is_option_off = true},
+    {"the site accepts no blocklist", MSK_SILENCE_MISSING, SILENT(600), STOPPED(500),
+     .bmc = BMC_UNREACHABLE, .is_option_off = true},
+    {"no blocklist without a verdict", MSK_SILENCE_MISSING, SILENT(600),
+     .storage_beat.can_block = true, .bmc = BMC_UNREACHABLE, .is_option_off = true},
+    {"nor for a host that is still isolated", MSK_SILENCE_MISSING, SILENT(600), BLOCKABLE(59),
+     .isolated_s = 570, .bmc = BMC_UNREACHABLE, .is_option_off = true},
+    {"nor for a member of its cluster", MSK_SILENCE_MISSING, SILENT(600), BLOCKABLE(500),
+     .cluster = MSK_CLUSTER_MEMBER, .bmc = BMC_UNREACHABLE, .is_option_off = true},
+};
+
+/* What the record of a missing host says that it waits for. */
+static const struct {
+    Case host;
+    MskWaitKind kind;
+    int fenced_in_s; /* 0: no time is promised */
+} waits[] = {
+    {{"its BMC has not answered yet", SILENT(25)}, MSK_WAIT_QUERY, 0},
+    {{"frozen", SILENT(25), .bmc = BMC_SAYS_ON}, MSK_WAIT_SILENCE, 35},
+    {{"with a third signal", SILENT(25), STOPPED(10), .bmc = BMC_SAYS_ON}, MSK_WAIT_SILENCE, 5},
+    {{"without the option", SILENT(25), .bmc = BMC_SAYS_ON, .is_option_off = true},
+     MSK_WAIT_POWERED,
+     0},
+    {{"two faults", .beat_s = 70, .check_in_s = 140, .bmc = BMC_SAYS_ON}, MSK_WAIT_POWERED, 0},
+    {{"its whole segment is silent", SILENT(70), .peers_beat_s = -1, .bmc = BMC_SAYS_ON},
+     MSK_WAIT_POWERED,
+     0},
+    {{"nothing could fence it", SILENT(25), STOPPED(10), .bmc = BMC_UNREACHABLE},
+     MSK_WAIT_NO_ANSWER,
+     0},
+    {{"the blocklist can", SILENT(25), BLOCKABLE(8), .bmc = BMC_UNREACHABLE}, MSK_WAIT_SILENCE, 12},
+    {{"its heartbeat is being read", SILENT(25), .storage_beat.verdict = MSK_BEAT_PENDING,
+      .bmc = BMC_SAYS_ON},
+     MSK_WAIT_ISOLATION_CHECK,
+     0},
+    {{"isolated", SILENT(70), .isolated_s = 30, .bmc = BMC_SAYS_ON}, MSK_WAIT_ISOLATED, 0},
+    {{"isolated, with a limit", SILENT(70), .isolated_s = 30, .isolation_timeout_s = 300,
+      .bmc = BMC_SAYS_ON},
+     MSK_WAIT_ISOLATED,
+     270},
+    {{"which nothing could carry out", SILENT(70), .isolated_s = 30, .isolation_timeout_s = 300,
+      .bmc = BMC_UNREACHABLE},
+     MSK_WAIT_ISOLATED,
+     0},
+    {{"its cluster sees it on a second link", SILENT(70), .cluster = MSK_CLUSTER_MEMBER,
+      .bmc = BMC_SAYS_ON},
+     MSK_WAIT_ISOLATED,
+     0},
 };
 
 static int64_t
@@ -100,19 +203,42 @@ record_time(int ago_s)
     return (MskRecordTime){ago_s < 0 ? 0 : MSK_SECONDS(NOW_S - (ago_s != 0 ? ago_s : NEVER_S))};
 }
 
-static MskSilence
-judge(const Case *row)
+static MskHostSettings
+settings_of(const Case *row)
 {
-    const MskHostSettings settings = {.fences_silent_hosts = !row->is_option_off,
-                                      .absence_wait_us = MSK_SECONDS(300),
-                                      .startup_grace_us = MSK_SECONDS(2700)};
+    return (MskHostSettings){.fences_silent_hosts = !row->is_option_off,
+                             .isolation_timeout_us = MSK_SECONDS(row->isolation_timeout_s),
+                             .absence_wait_us = MSK_SECONDS(300),
+                             .startup_grace_us = MSK_SECONDS(2700)};
+}
+
+static MskHostRecord *
+new_record(const Case *row)
+{
+    MskHostRecord *record = g_new0(MskHostRecord, 1);
+
+    record->host = g_new0(MskHost, 1);
+    record->host->name = g_strdup("cmp1");
+    record->state = row->is_new ? MSK_HOST_IN_SERVICE : MSK_HOST_FENCING;
+    record->evidence = (MskHostEvidence){
+        .absence = row->is_new ? MSK_ABSENCE_NONE : MSK_ABSENCE_SILENT,
+        .is_unreported = !row->is_new,
+        .missing_since = record_time(30),
+        .isolated_at = record_time(row->isolated_s != 0 ? row->isolated_s : -1),
+        .service_failed_at = record_time(row->has_service_died ? row->beat_s : -1)};
+    record->power.had_power = row->bmc == BMC_SAYS_ON;
+    record->power.unanswered_since = record_time(row->bmc == BMC_UNREACHABLE ? 30 : -1);
+    record->waits_for = row->bmc != BMC_NOT_ASKED ? g_strdup("fencing") : NULL; /* by the query */
+    return record;
+}
+
+static MskLifeCheck
+check_of(const Case *row, const MskHostSettings *settings)
+{
     const MskRecordTime now = {MSK_SECONDS(NOW_S)};
     bool has_check_ins = row->check_in_s != NEVER_S;
-    const MskHostRecord record = {
-        .evidence = {.absence = row->is_new ? MSK_ABSENCE_NONE : MSK_ABSENCE_SILENT,
-                     .missing_since = record_time(30),
-                     .service_failed_at = record_time(row->has_service_died ? row->beat_s : -1)}};
-    const MskLifeCheck check = {
+
+    return (MskLifeCheck){
         .life = {.verdict = row->beat_s < 60        ? MSK_LIFE_UP
                             : row->peers_beat_s < 0 ? MSK_LIFE_SILENT
                                                     : MSK_LIFE_DEAD,
@@ -121,10 +247,13 @@ judge(const Case *row)
                  .silent_since_us = mono_us(row->beat_s),
                  .checked_us = MSK_SECONDS(MONO_S),
                  .up_at_us = mono_us(MAX(row->beat_s - 60, 1)),
-                 .interval_us = MSK_SECONDS(MAX(row->report_interval_s, 8)),
-                 .peers_since_us = mono_us(row->peers_beat_s)},
-        .has_heartbeats = true,
-        .settings = &settings,
+                 .interval_us = row->has_no_interval || row->is_plain_kvm
+                                    ? 0
+                                    : MSK_SECONDS(MAX(row->report_interval_s, 8)),
+                 .peers_since_us = mono_us(row->peers_beat_s),
+                 .has_stopped_with_peers = row->has_stopped_with_peers},
+        .has_heartbeats = !row->is_plain_kvm,
+        .settings = settings,
         .read_at = {MSK_SECONDS(MONO_S)},
         .now = now,
         .contact = {.now = now,
@@ -134,20 +263,41 @@ judge(const Case *row)
                     .peers_since = record_time(row->peers_check_in_s),
                     .peers_boot_seen_at =
                         record_time(row->have_peers_booted ? row->peers_check_in_s : 0),
-                    .cluster = row->cluster}};
-
-    return msk_judge_silence(&record, &check);
+                    .cluster = row->cluster},
+        .beat = row->storage_beat};
 }
 
 static void
 test_grades(void)
 {
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
-        MskSilence silence = judge(&cases[i]);
+        const MskHostSettings settings = settings_of(&cases[i]);
+        const MskLifeCheck check = check_of(&cases[i], &settings);
+        g_autoptr(MskHostRecord) record = new_record(&cases[i]);
+        MskSilence silence = msk_judge_silence(record, &check);
 
         g_test_message("%s: %s", cases[i].name, silence.reason != NULL ? silence.reason : "fenced");
         g_assert_cmpint(silence.grade, ==, cases[i].grade);
         g_assert_true((silence.reason == NULL) == (silence.grade == MSK_SILENCE_FENCEABLE));
+    }
+}
+
+static void
+test_waits(void)
+{
+    for (size_t i = 0; i < G_N_ELEMENTS(waits); i++) {
+        const MskHostSettings settings = settings_of(&waits[i].host);
+        const MskLifeCheck check = check_of(&waits[i].host, &settings);
+        g_autoptr(MskHostRecord) record = new_record(&waits[i].host);
+
+        g_test_message("%s", waits[i].host.name);
+        (void) msk_note_silent_wait(record, &check); /* the record shows it */
+        MskHostWait wait = msk_host_wait(record, check.now);
+
+        g_assert_cmpint(wait.kind, ==, waits[i].kind);
+        g_assert_cmpint(wait.until.wall_us, ==,
+                        waits[i].fenced_in_s != 0 ? MSK_SECONDS(NOW_S + waits[i].fenced_in_s) : 0);
+        g_assert_false(msk_note_silent_wait(record, &check)); /* or each poll would write */
     }
 }
 
@@ -156,5 +306,6 @@ main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/silence/what_follows_from_it", test_grades);
+    g_test_add_func("/silence/what_the_host_waits_for", test_waits);
     return g_test_run();
 }
