@@ -361,7 +361,7 @@ msk_liveness_add_beat(MskHostRecord *record, MskBeat beat, MskRecordTime now)
         (isolated_at->us == 0 ? beat.verdict != MSK_BEAT_ADVANCES : !has_ended)) {
         return false;
     }
-    *isolated_at = has_ended ? (MskRecordTime){0} : now;
+    isolated_at->us = has_ended ? 0 : now.us;
     return true;
 }
 
