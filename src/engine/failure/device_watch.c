@@ -384,13 +384,13 @@ is_due(const Round *self, const MskHost *host, const MskFenceDevice *device)
     if (!is_checked(overview, host, device)) {
         return false;
     }
-    if (msk_unreported_waits_for(&self->unreported, device)) {
+    /* A wrong device may be corrected in DNS or at the BMC. */
+    if (msk_unreported_waits_for(&self->unreported, device) ||
+        (is_wrong(device) && device->n_failed_checks == 0)) {
         pause_us = MIN(pause_us, MSK_CHECK_AGAIN_US);
     } else if (device->n_failed_checks > 0) {
         pause_us =
             MIN(pause_us, MSK_CHECK_AGAIN_US << MIN(device->n_failed_checks - 1, MAX_DOUBLINGS));
-    } else if (is_wrong(device)) {
-        pause_us = MIN(pause_us, MSK_CHECK_AGAIN_US); /* it may be corrected in DNS or at the BMC */
     }
     /* No options are stored, so an edit of the file makes all of its devices due. */
     bool may_have_changed = edit_age_us >= 0 && edit_age_us < age_us;
