@@ -293,7 +293,8 @@ test_a_host_dies_with_its_bmc(Site *self, G_GNUC_UNUSED const void *data)
 static void
 test_a_bmc_says_on_and_refuses_off(Site *self, G_GNUC_UNUSED const void *data)
 {
-    MskRecordTime at = enter(self, self->h1, (Stage){MSK_HOST_FENCING, .gate = "fencing"});
+    MskRecordTime at =
+        enter(self, self->h1, (Stage){MSK_HOST_FENCING, "fencing", .has_power = true});
 
     list_h1(self, at);
     answer(self, MSK_SAID_ON, at);
