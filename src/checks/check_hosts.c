@@ -254,7 +254,18 @@ check_refuted(MskCheck *self, const GPtrArray *records)
     for (unsigned i = 0; i < records->len; i++) {
         const MskHostRecord *record = g_ptr_array_index(records, i);
 
-        if (record->evidence.refuted_at.us != 0) {
+        if (msk_host_has_old_guests(record)) {
+            g_autofree char *moved = list_moved(self, record);
+
+            msk_found(self->findings,
+                      MSK_AS(MSK_FOUND_MAY_RUN_TWICE, .host = record->host, .object = "blocklist"),
+                      "unless 'masakari-status hosts' shows that the engine ends them, run 'virsh "
+                      "destroy' for them on " MSK_HOST ", or reboot it. Leave it on the blocklist",
+                      "host %s is back from its fencing by Ceph's blocklist, and still runs old "
+                      "copies of "
+                      "these instances, which cannot write, but use the same addresses: %s",
+                      record->host->name, moved);
+        } else if (record->evidence.refuted_at.us != 0) {
             g_autofree char *moved = list_moved(self, record);
 
             msk_found(self->findings, MSK_AS(MSK_FOUND_MAY_RUN_TWICE, .host = record->host),

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "checks/results.h"
+#include "engine/failure/old_guests.h"
 #include "engine/host/liveness.h"
 
 void
@@ -50,6 +51,16 @@ advise_unreported(const MskHostRecord *status)
 static MskHostAdvice
 advise_refuted(const MskHostRecord *status)
 {
+    if (msk_engine_ends_old_guests(status)) {
+        return (MskHostAdvice){
+            .waits_for = g_strdup("the engine to end the old copies of its evacuated instances")};
+    }
+    if (msk_host_has_old_guests(status)) {
+        return (MskHostAdvice){g_strconcat("an operator: ", status->storage.wait_reason, NULL),
+                               MSK_END_OLD_GUESTS,
+                               {0},
+                               true};
+    }
     return (MskHostAdvice){
         g_strdup("an operator: it has lived through its evacuation, so the evacuated instances may "
                  "run twice, on the same disks"),

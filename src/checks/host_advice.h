@@ -9,6 +9,11 @@
 #include "store/records/host_states.h"
 #include "store/records/pauses.h"
 
+#define MSK_END_OLD_GUESTS                                                                         \
+    "End the old copies of its evacuated instances with 'virsh destroy' on the host, or reboot "   \
+    "it. "                                                                                         \
+    "Leave the host on Ceph's blocklist"
+
 typedef struct {
     char *waits_for;     /* (nullable) human-readable */
     const char *advice;  /* (static) (nullable) NULL: the engine needs no help */

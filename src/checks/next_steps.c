@@ -108,7 +108,8 @@ is_accepted(const MskStepFacts *facts, MskRemedyKind kind)
     case MSK_DO_CONFIRM_OFF:
         return msk_check_confirmable(host, NULL);
     case MSK_DO_FENCE:
-        return msk_check_fenceable(host, NULL) && has_device(facts, host->evidence.is_unreported) &&
+        return msk_check_fenceable(host, NULL) &&
+               has_device(facts, host->evidence.is_unreported || msk_host_has_old_guests(host)) &&
                !facts->is_device_silent;
     case MSK_DO_RELEASE:
         return msk_check_release(host, NULL);
@@ -522,6 +523,16 @@ offer_return(const Offer *self)
 }
 
 static void
+offer_for_old_guests(const Offer *self)
+{
+    if (self->advice->advice != NULL) {
+        add_work_by_hand(self->steps, "End the old copies", MSK_END_OLD_GUESTS ".");
+        offer(self, ALTERNATIVE, MSK_DO_FENCE,
+              "If the instances that still work there may be restarted elsewhere.");
+    }
+}
+
+static void
 offer_for_lost_storage(const Offer *self)
 {
     add_work_by_hand(self->steps, "Repair the storage",
@@ -558,8 +569,10 @@ msk_next_steps(const MskStepFacts *facts)
     if (facts->overview->of_observer) {
         return self.steps;
     }
-    if (msk_host_record_shown_state(host) == MSK_HOST_IN_SERVICE && msk_host_is_alive(host) &&
-        msk_host_lacks_storage(host) && kind != MSK_DO_RETURN) {
+    if (msk_is_fenced_for_old_guests(host)) {
+        offer_for_old_guests(&self);
+    } else if (msk_host_record_shown_state(host) == MSK_HOST_IN_SERVICE &&
+               msk_host_is_alive(host) && msk_host_lacks_storage(host) && kind != MSK_DO_RETURN) {
         offer_for_lost_storage(&self);
     } else if (kind == MSK_DO_FENCE && (self.wait.kind == MSK_WAIT_ISOLATED ||
                                         self.wait.prevention == MSK_DO_BEGIN_MAINTENANCE)) {

@@ -74,6 +74,26 @@ msk_cut_off_covers(const char *line, const MskStorageReport *report, const char 
     return true;
 }
 
+/* The probe of a host that is blocked may no longer learn the fsid. */
+bool
+msk_cut_off_concerns(const char *line, const MskStorageReport *report, const MskStorageUser *user)
+{
+    for (unsigned i = 0; i < report->storages->len; i++) {
+        const MskStorage *storage = &g_array_index(report->storages, MskStorage, i);
+        const char *fsid = storage->source != NULL ? storage->source : storage->had_source;
+
+        if ((user->storages & (UINT32_C(1) << i)) != 0 && fsid != NULL &&
+            g_str_has_prefix(storage->name, MSK_STORAGE_RBD)) {
+            g_autofree char *beginning = g_strconcat(BEGINNING, fsid, MIDDLE, NULL);
+
+            if (g_str_has_prefix(line, beginning)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Reef before 18.2.5 prints the score of a pool as a bare inf, so only this value is parsed. */
 json_t *
 msk_blocklist_ranges(const char *osd_dump)

@@ -33,6 +33,10 @@ char *msk_cut_off_find(const char *output);
 bool msk_cut_off_covers(const char *line, const MskStorageReport *report,
                         const char *instance_uuid);
 
+/** msk_cut_off_concerns: whether the instance has at least one disk in that cluster. */
+bool msk_cut_off_concerns(const char *line, const MskStorageReport *report,
+                          const MskStorageUser *user);
+
 /** msk_blocklist_ranges: @osd_dump: of `ceph osd dump` as JSON, which need not be valid elsewhere.
  *  Returns: (transfer full) (nullable) {entry: its expiry}; NULL if that Ceph has no ranges. */
 json_t *msk_blocklist_ranges(const char *osd_dump);

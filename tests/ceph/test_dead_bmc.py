@@ -27,7 +27,12 @@ def add_second_level(site):
         '<fencing-topology><fencing-level id="l1" target="cmp3" index="1" devices="power"/>'
         '<fencing-level id="l2" target="cmp3" index="2" devices="ceph"/></fencing-topology>'])
     add_agent(cluster.dir, cluster.switch)
-    site.use_devices({"cmp3": {"agent": "fence_dummy", "plug": "cmp3", "broken": "yes"},
+    use_devices(site, options, broken="yes")
+    return options
+
+
+def use_devices(site, options, **bmc):
+    site.use_devices({"cmp3": {"agent": "fence_dummy", "plug": "cmp3", **bmc},
                       "cmp3 ceph": {"agent": AGENT, "plug": "cmp3", **options}},
                      accept_blocklist="true")
 
@@ -36,14 +41,15 @@ def wait_for(look, what):
     return wait_until(look, LIMIT_S, what, 1)
 
 
-def test_a_host_is_cut_off_with_its_bmc_dead_and_comes_back():
+@pytest.mark.parametrize("bmc_returns", [False, True])
+def test_a_host_is_cut_off_with_its_bmc_dead_and_comes_back(bmc_returns):
     with NovaOnCeph() as site:
         chain, cluster = site.chain, site.chain.cluster
 
         def is_blocked():
             return site.ceph.blocks(cluster.address("cmp3"))
 
-        add_second_level(site)
+        options = add_second_level(site)
         guest = site.guest("cmp3", "a")
         writer = guest.disk.writer()
         cluster.power.order = "refuse"
@@ -64,11 +70,20 @@ def test_a_host_is_cut_off_with_its_bmc_dead_and_comes_back():
         wait_for(lambda: "old QEMU process" in site.status("hosts"), "the stale instance")
         assert "cmp3" in guest.hosts() and is_blocked()
         assert "blocklist" in site.manage("host", "return", "cmp3").stderr
+        assert site.shown("cmp3")["may_run_twice"] and "virsh destroy" in site.status("incidents")
 
-        chain.power_cut("cmp3")
+        if bmc_returns:
+            cluster.power.order = "obey"
+            use_devices(site, options)
+            wait_for(lambda: not site.is_on("cmp3"), "the engine's power-off")
+            wait_for(lambda: not site.shown("cmp3")["may_run_twice"], "the finding to end")
+            assert "it still ran the old copy" in site.status("events", "--host", "cmp3")
+        else:
+            chain.power_cut("cmp3")
         chain.boot_host("cmp3", nova_compute=False)
         wait_for(lambda: not is_blocked(), "the entry to be removed")
         chain.hosts["cmp3"].start("nova-compute")
         wait_for(lambda: site.manage("host", "return", "cmp3").returncode == 0, "the return")
         chain.wait_in_service("cmp3")
+        assert not site.shown("cmp3")["may_run_twice"]
         assert guest.disk.writer() == writer and not guest.disk.twice()

@@ -137,6 +137,7 @@ def test_the_blocklist_alone_keeps_two_writers_apart():
         wait_for(lambda: not hosts(site)["h1"]["storage"]["blocklisted"], "the entry to be lifted")
         assert not site.hosts["h1"].qemu_pid("a") and agent(site, "status").returncode == 0
         assert disk.writer() == writer and not disk.twice()
+        assert site.hosts["h1"].is_on() and not hosts(site)["h1"]["may_run_twice"]
 
 
 @pytest.mark.parametrize("releases_locks", [False, True])

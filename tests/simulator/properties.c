@@ -116,7 +116,7 @@ is_fenced_for_silence(const SimHost *host)
  *    Returns: (static) (nullable) how it could.
  */
 static const char *
-find_sign_of_life(const SimHost *host)
+find_sign_of_life(SimAct act, const SimHost *host)
 {
     if (host->off) {
         return NULL;
@@ -124,7 +124,8 @@ find_sign_of_life(const SimHost *host)
     if (sim_machine()->host == host || has_lasted(sim_engine_since_us(host), NOTICE_US)) {
         return "an engine runs on it";
     }
-    if (sim_probe_justifies_fencing(host)) {
+    if (sim_probe_justifies_fencing(host) ||
+        (act == SIM_ACT_FENCE && !host->monitor_dead && sim_is_fenced_for_old_guests(host))) {
         return NULL;
     }
     if (sim_is_seen_working(host) && !sim_is_fenced_on_request(host) &&
@@ -190,7 +191,7 @@ check_act(SimAct act, const SimHost *host)
         [SIM_ACT_AUTOSTART] = "start a server with autostart on",
         [SIM_ACT_RESTART] = "restart a server on",
     };
-    const char *reason = act <= SIM_ACT_EVACUATE ? find_sign_of_life(host) : NULL;
+    const char *reason = act <= SIM_ACT_EVACUATE ? find_sign_of_life(act, host) : NULL;
 
     if (sim_exempt_if_named(reason != NULL && act == SIM_ACT_EVACUATE, SIM_EXEMPT_FALSE_PROOF)) {
         reason = NULL;
@@ -198,7 +199,8 @@ check_act(SimAct act, const SimHost *host)
     /* A host that has never died, and that nobody has reported, is fenced only if it is frozen. */
     if (act <= SIM_ACT_EVACUATE && sim_is_set(SIM_CHECK_DEVICES) && host->n_deaths == 0 &&
         host->reported_gone_us == 0 && !sim_probe_justifies_fencing(host) &&
-        !is_fenced_for_silence(host) && !sim_is_fenced_on_request(host)) {
+        !is_fenced_for_silence(host) && !sim_is_fenced_on_request(host) &&
+        !(act == SIM_ACT_FENCE && sim_is_fenced_for_old_guests(host))) {
         reason = "no monitor has reported it, and its silence does not justify that";
     }
     for (size_t i = 0; i < G_N_ELEMENTS(holds); i++) {
@@ -273,7 +275,10 @@ check_power_off(const SimHost *machine)
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         const SimHost *host = &cloud.hosts[i];
 
-        n_lost += host->n_deaths + (!host->off && host->compute_dead && host->monitor_dead ? 1 : 0);
+        n_lost +=
+            host->n_deaths +
+            (!host->off && (host->is_blocked || (host->compute_dead && host->monitor_dead)) ? 1
+                                                                                            : 0);
     }
     unsigned n_failed = n_lost - n_healthy;
 

@@ -186,10 +186,21 @@ can_work(const SimHost *host)
     return !host->off && !host->compute_dead;
 }
 
+unsigned
+sim_working_copies(const SimServer *server)
+{
+    unsigned copies = server->copies;
+
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        copies &= cloud.hosts[i].is_blocked ? ~(1u << i) : ~0u;
+    }
+    return copies != 0 ? copies : server->copies;
+}
+
 bool
 sim_runs_where_shown(const SimServer *server)
 {
-    return server->copies == bit(server->host);
+    return sim_working_copies(server) == bit(server->host);
 }
 
 bool
@@ -2718,6 +2729,12 @@ sim_power_on(SimHost *host)
 void
 sim_restart_compute(const SimHost *host)
 {
+    /* See _destroy_evacuated_instances() in Nova. */
+    for (unsigned i = 0; host->is_blocked && i < cloud.n_servers; i++) {
+        if (cloud.servers[i].host != host) {
+            sim_end_process(&cloud.servers[i], host, MSK_STOPPED_DESTROYED);
+        }
+    }
     complete_evacuations(host);
     sim_log("the operator restarts nova-compute of %s", host->name);
 }

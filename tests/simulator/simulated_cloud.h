@@ -149,6 +149,7 @@ typedef struct {
     unsigned ran_on;                  /* a bit for each host that went down while it ran there */
     const SimHost *storage_failed_on; /* (nullable) */
     bool paused_by_storage;
+    bool has_local_disk;    /* and none in Ceph */
     bool is_in_second_pool; /* which never fails */
     bool had_io_errors;     /* its present guest */
     unsigned reported_life; /* the life whose end a monitor has reported */
@@ -310,6 +311,8 @@ SimServer *sim_find_server(const char *uuid);
 
 /** sim_is_silent: whether Nova cannot tell of a host. All but the last one are in one cell. */
 bool sim_is_silent(const SimHost *host);
+/** sim_working_copies: its copies, without those that Ceph blocks if it has another. */
+unsigned sim_working_copies(const SimServer *server);
 /** sim_runs_where_shown: one copy runs, on the host that Nova shows. */
 bool sim_runs_where_shown(const SimServer *server);
 /** sim_is_right: whether a server is as its owner wants it, on a host that is alive. */

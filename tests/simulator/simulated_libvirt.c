@@ -73,7 +73,7 @@ update(SimServer *server)
     for (unsigned i = 0; !is_found && i < cloud.n_hosts; i++) {
         SimHost *host = &cloud.hosts[i];
 
-        if (server->copies != 0 ? (server->copies & bit(host)) != 0
+        if (server->copies != 0 ? (sim_working_copies(server) & bit(host)) != 0
                                 : !host->off && has_newest(server, host)) {
             server->host = host;
             is_found = true;
@@ -250,6 +250,9 @@ note_request(const Request *request)
 {
     SimServer *server = request->server;
 
+    if (request->what == STOP && request->host->is_blocked && request->host != server->host) {
+        return; /* it ends an old copy */
+    }
     check_request(server, names[request->what]);
     server->requested_us = sim_now_us();
     g_free(server->requested_by);

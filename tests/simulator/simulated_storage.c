@@ -112,6 +112,9 @@ sim_storage_report(const SimHost *host)
         MskStorageUser user = {.storages = cloud.servers[i].is_in_second_pool ? 2 : 1,
                                .runs = true};
 
+        if (cloud.servers[i].has_local_disk) {
+            user = (MskStorageUser){.runs = true, .has_other_disk = true, .has_local_disk = true};
+        }
         if (sim_runs_on(&cloud.servers[i], host)) {
             (void) g_strlcpy(user.uuid, cloud.servers[i].uuid, sizeof user.uuid); /* short */
             g_array_append_val(report->users, user);
@@ -201,6 +204,25 @@ sim_probe_justifies_fencing(const SimHost *host)
     size_t at = (size_t) (host - cloud.hosts);
 
     return probes[at].lost_for_us >= (probes[at].is_requested ? 30 : 180) * SECOND;
+}
+
+bool
+sim_is_fenced_for_old_guests(const SimHost *host)
+{
+    bool has_old = false;
+    bool has_working = false;
+
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+
+        if (sim_runs_on(server, host)) {
+            has_old =
+                has_old || server->host != host || server->copies != 1u << (host - cloud.hosts);
+            has_working = has_working || server->has_local_disk;
+        }
+    }
+    return host->is_blocked && has_old &&
+           (!has_working || probes[host - cloud.hosts].requested_us != 0);
 }
 
 bool

@@ -24,6 +24,10 @@ void sim_probe_finds(const SimHost *host, const char *health);
  *  the default timeout. */
 bool sim_probe_justifies_fencing(const SimHost *host);
 
+/** sim_is_fenced_for_old_guests: whether Ceph blocks it, it runs the old copy of a server, and no
+ *  server works there or the operator has asked for its fencing. */
+bool sim_is_fenced_for_old_guests(const SimHost *host);
+
 /** sim_follow_storage: a server that comes back to a host where its storage has failed gets I/O
  *  errors again, and only then does the monitor report it again. */
 void sim_follow_storage(SimServer *server);

@@ -402,6 +402,8 @@ happen_to_host(SimHost *host, const char *what)
         host->monitor_dead = strcmp(what, "monitor-dies") == 0;
     } else if (strcmp(what, "freezes") == 0 || strcmp(what, "thaws") == 0) {
         sim_freeze(host, strcmp(what, "freezes") == 0);
+    } else if (strcmp(what, "devices-shift") == 0) {
+        cloud.device_shift = 1;
     } else if (strcmp(what, "rewired") == 0) {
         cloud.device_shift = 0;
     } else if (strcmp(what, "reported-with-other1") == 0) {
@@ -765,6 +767,21 @@ check_twice(char **words)
     } while (words[2] != NULL && sim_now_us() <= duration(words[2]));
 }
 
+/* @words: <host> yes|no <words of the reason that an operator is given>... */
+static void
+check_blocked(char **words)
+{
+    g_autoptr(MskHostRecord) record = sim_host_status(words[0]);
+    g_autofree char *wanted = g_strjoinv(" ", words + 2);
+    const char *reason = record->storage.wait_reason != NULL ? record->storage.wait_reason : "";
+
+    if (sim_find_host(words[0])->is_blocked != g_str_equal(words[1], "yes") ||
+        strstr(reason, wanted) == NULL) {
+        sim_fail("the blocklist entry of %s is not '%s %s': %s", words[0], words[1], wanted,
+                 reason);
+    }
+}
+
 /* @words: <host> <server> <words that the line of its step has>... */
 static void
 check_step(char **words)
@@ -929,6 +946,8 @@ happen(void *data)
         if (g_strcmp0(sim_find_host(words[3])->disabled_reason, words[4]) != 0) {
             sim_fail("%s is not disabled with the reason '%s'", words[3], words[4]);
         }
+    } else if (strcmp(words[2], "expect-blocked") == 0) {
+        check_blocked(words + 3);
     } else if (strcmp(words[2], "expect-twice") == 0) {
         check_twice(words + 3);
     } else if (strcmp(words[2], "expect-calls") == 0) {
@@ -1040,6 +1059,7 @@ set_server(SimServer *server, const char *word)
                  {"gpu", &server->has_gpu},
                  {"sev", &server->has_sev},
                  {"share", &server->has_share},
+                 {"local-disk", &server->has_local_disk},
                  {"second-pool", &server->is_in_second_pool},
                  {"never-ran", &server->has_never_run},
                  {"ignores-stops", &server->ignores_stops},

@@ -365,6 +365,54 @@ msk_act_fence(MskRecovery *recovery, const MskFenceRequest *request, MskProof *r
     return msk_fence_host(&guarded, ret, error);
 }
 
+typedef struct {
+    const MskJob *job;
+    const char *host_uuid;
+    GError *refusal; /* (nullable) */
+} JobFencing;
+
+static bool
+wait_for_job_permit(int64_t delay_us, void *data)
+{
+    JobFencing *self = data;
+    const MskRecoveryContext *context = self->job->context;
+    const MskAct act = {.purpose = MSK_FOR_OLD_GUESTS};
+    const MskRecordScope scope = scope_of(context, &act, self->host_uuid);
+    Permit permit = {.context = context, .act = &act};
+
+    if (self->refusal != NULL || !msk_job_sleep(self->job, delay_us)) {
+        return false;
+    }
+    MskStoreResult result = msk_records_change(context, &self->job->lease, &scope, decide, &permit,
+                                               NULL, &self->refusal);
+
+    g_free(permit.host);
+    if (result == MSK_STORE_IN_USE) {
+        g_set_error_literal(&self->refusal, MSK_ERROR, MSK_ERROR_CONFLICT, permit.ruling.reason);
+    }
+    return result == MSK_STORE_DONE;
+}
+
+bool
+msk_job_fence(const MskJob *job, const char *host_uuid, const MskFenceRequest *request,
+              MskProof *ret, GError **error)
+{
+    JobFencing fencing = {.job = job, .host_uuid = host_uuid};
+    MskFenceRequest guarded = *request;
+    g_autoptr(GError) failure = NULL;
+
+    guarded.wait = wait_for_job_permit;
+    guarded.data = &fencing;
+    bool is_done = msk_fence_host(&guarded, ret, &failure);
+    g_autoptr(GError) refusal = fencing.refusal;
+
+    if (!is_done) {
+        g_propagate_error(error,
+                          refusal != NULL ? g_steal_pointer(&refusal) : g_steal_pointer(&failure));
+    }
+    return is_done;
+}
+
 /* ---- planned work ------------------------------------------------------------------------ */
 
 typedef struct {

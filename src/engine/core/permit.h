@@ -78,6 +78,11 @@ bool msk_job_act(const MskJob *job, const char *host_uuid, const MskAct *act, GE
 bool msk_act_fence(MskRecovery *recovery, const MskFenceRequest *request, MskProof *ret,
                    GError **error);
 
+/** msk_job_fence: the same for a living host that has old guests. @request: without wait().
+ *  @error: also says why it is not allowed now. */
+bool msk_job_fence(const MskJob *job, const char *host_uuid, const MskFenceRequest *request,
+                   MskProof *ret, GError **error);
+
 /**
  * msk_work_act: an act of planned work, whose purpose counts only if it is CLEANUP. Otherwise the
  * transaction stores @step as ongoing.

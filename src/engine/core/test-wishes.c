@@ -18,7 +18,8 @@ enum {
     OWN_HOST = 1 << 10,
     NO_STORAGE = 1 << 11,
     RELEASED = 1 << 12,
-    N_COMBINATIONS = 1 << 13,
+    NO_OLD_GUESTS = 1 << 13,
+    N_COMBINATIONS = 1 << 14,
 };
 
 /* Returns: "." if it is allowed, or the initial of the ruling. */
@@ -40,6 +41,12 @@ rule(MskPurpose purpose, unsigned flags)
     if (purpose < MSK_FOR_BOOT) {
         record.state = purpose == MSK_FOR_FENCING ? MSK_HOST_FENCING : MSK_HOST_EVACUATING;
     }
+    char cut_off[] = "Ceph cluster 5f1c blocks 10.1.0.7/32";
+
+    if (purpose == MSK_FOR_OLD_GUESTS) {
+        record.storage.cut_off = cut_off;
+        record.evidence.refuted_at.us = flags & NO_OLD_GUESTS ? 0 : 1;
+    }
     record.state = flags & BEFORE_GATES ? MSK_HOST_SUSPECT : record.state;
     record.evidence.absence = is_dead ? MSK_ABSENCE_FAILED : MSK_ABSENCE_NONE;
     if (flags & UNCONFIRMED) {
@@ -57,29 +64,30 @@ rule(MskPurpose purpose, unsigned flags)
     return ".DFR"[ruling.kind];
 }
 
-/* Fencing, evacuation, lost evacuation, start after a boot, autostart, restart, clean-up.
- * Deferred, Forbidden, Refuted. */
+/* Fencing, old guests, evacuation, lost evacuation, start after a boot, autostart, restart,
+ * clean-up. Deferred, Forbidden, Refuted. */
 static const struct {
     unsigned flags;
     const char *rulings;
 } table[] = {
-    {0, "......."},
-    {RELEASED, "......."},
-    {MAINTENANCE, "FFFFFF."},
-    {DISABLED, "FFFFFF."},
-    {CANCELLED, "FFF...."},
-    {PAUSED, "DDD...."},
-    {DISARMED, "DDDDD.."},
-    {DRY_RUN, "DDDD..."},
-    {ALIVE, "RR....."},
-    {OWN_HOST, "RR....."},
-    {DEAD, "...FFF."},
-    {UNCONFIRMED, "R..FFF."},
-    {BEFORE_GATES, ".R.FFF."},
-    {NO_STORAGE, "...FFF."},
+    {0, "........"},
+    {RELEASED, "........"},
+    {MAINTENANCE, "FFFFFFF."},
+    {DISABLED, "FFFFFFF."},
+    {CANCELLED, "FFFF...."},
+    {PAUSED, "DDDD...."},
+    {DISARMED, "DDDDDD.."},
+    {DRY_RUN, "DDDDD..."},
+    {ALIVE, "R.R....."},
+    {OWN_HOST, "RRR....."},
+    {DEAD, "....FFF."},
+    {UNCONFIRMED, "R...FFF."},
+    {BEFORE_GATES, "..R.FFF."},
+    {NO_STORAGE, "....FFF."},
+    {NO_OLD_GUESTS, ".R......"},
     /* A living host or a maintenance ends the attempt at once, even during a pause. */
-    {PAUSED | ALIVE, "RRD...."},
-    {PAUSED | MAINTENANCE, "FFFFFF."},
+    {PAUSED | ALIVE, "RDRD...."},
+    {PAUSED | MAINTENANCE, "FFFFFFF."},
 };
 
 static void

@@ -9,6 +9,7 @@
  * but the clean-up. */
 static const MskHolds stopped_by[] = {
     [MSK_FOR_FENCING] = MSK_HOLDS_THAT_WAIT,
+    [MSK_FOR_OLD_GUESTS] = MSK_HOLDS_THAT_WAIT,
     [MSK_FOR_EVACUATION] = MSK_HOLDS_THAT_WAIT,
     [MSK_FOR_LOST_EVACUATION] = MSK_HOLDS_THAT_WAIT,
     [MSK_FOR_BOOT] = MSK_HOLD_DISARMED | MSK_HOLD_DRY_RUN,
@@ -41,6 +42,12 @@ rule_by_evidence(const MskRulingFacts *facts)
     }
     if (!is_host_needed && host->wish.is_cancelled) {
         return forbid("an operator has cancelled the recovery of its host");
+    }
+    if (facts->purpose == MSK_FOR_OLD_GUESTS &&
+        (facts->is_own_host || !msk_host_has_old_guests(host))) {
+        return (MskRuling){.kind = MSK_REFUTED,
+                           .reason = facts->is_own_host ? msk_sign_text(MSK_SIGN_ENGINE)
+                                                        : "its old guests have ended"};
     }
     bool has_passed_gates = host->state == MSK_HOST_EVACUATING;
 

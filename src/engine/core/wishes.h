@@ -16,6 +16,7 @@
 /* What an act is for. */
 typedef enum {
     MSK_FOR_FENCING,
+    MSK_FOR_OLD_GUESTS,      /* it powers off a living host; see failure/old_guests.h */
     MSK_FOR_EVACUATION,      /* it takes an instance from its host, or starts it on another */
     MSK_FOR_LOST_EVACUATION, /* the same for one that its old host cannot run any more */
     MSK_FOR_BOOT,            /* it starts an instance that went down with its host */

@@ -4,6 +4,7 @@
 #include "engine/core/host_backend.h"
 #include "engine/core/records.h"
 #include "engine/failure/host_fencing.h"
+#include "engine/failure/old_guests.h"
 #include "engine/failure/storage_watch.h"
 #include "engine/host/liveness.h"
 #include "engine/settings/time_limits.h"
@@ -42,22 +43,29 @@ is_due(const MskHostRecord *record, MskRecordTime now)
            msk_age_us(storage->blocked_at, now) >= MSK_CEPH_WATCH_US;
 }
 
-/* Returns: (transfer full) (nullable) why a stale QEMU process may exist on the host. */
 static char *
-find_stale(const MskRecoveryContext *context, const MskHostRecord *record)
+find_open_moves(const MskHostRecord *record)
 {
+    return record->has_open_moves && !record->wish.is_cancelled
+               ? g_strdup("an evacuation from it has not ended")
+               : NULL;
+}
+
+/* @ret_has_old_guests: (inout) see old_guests.h, which then says why the host waits.
+ * Returns: (transfer full) (nullable) why a stale QEMU process may exist on the host. */
+static char *
+find_stale(const MskJob *job, const MskHostRecord *record, bool *ret_has_old_guests)
+{
+    const MskRecoveryContext *context = job->context;
     g_autoptr(MskStorageReport) report = NULL;
     g_autoptr(GError) error = NULL;
 
-    if (record->has_open_moves && !record->wish.is_cancelled) {
-        return g_strdup("an evacuation from it has not ended");
-    }
     if (msk_store_storage_report(context->store, record->host->uuid, &report, &error) !=
         MSK_STORE_DONE) {
         return g_strdup(error->message);
     }
     if (report == NULL) {
-        return NULL; /* then the proof has covered no instance */
+        return find_open_moves(record); /* the proof has covered no instance */
     }
     if (!msk_is_later(report->reported_at, record->storage.blocked_at)) {
         return g_strdup("its instance monitor has not said yet which QEMU processes it has");
@@ -68,6 +76,7 @@ find_stale(const MskRecoveryContext *context, const MskHostRecord *record)
     if (residents == NULL) {
         return g_strconcat("its instances cannot be listed: ", error->message, NULL);
     }
+    *ret_has_old_guests = msk_note_old_guests(job, record, report, residents);
     for (unsigned i = 0; i < report->users->len; i++) {
         const MskStorageUser *user = &g_array_index(report->users, MskStorageUser, i);
 
@@ -80,12 +89,13 @@ find_stale(const MskRecoveryContext *context, const MskHostRecord *record)
                                        : "The engine stops it; if that fails, reboot the host");
         }
     }
-    return NULL;
+    return find_open_moves(record);
 }
 
 typedef struct {
     const MskHostRecord *seen;
     int64_t timeout_us;
+    bool is_clean; /* no stale QEMU process is left */
 } Lifting;
 
 /* A request that fails may still be on its way to Ceph, so only a success ends that time early. */
@@ -111,6 +121,10 @@ store_end(MskRecordChange *change, void *data)
 
     if (storage->blocked_at.us != self->seen->storage.blocked_at.us) {
         return false;
+    }
+    /* It was never off, so its old boot ID refutes nothing; see msk_was_evacuated_as_off(). */
+    if (storage->cut_off != NULL && self->is_clean) {
+        change->host->evidence.off_at = change->host->evidence.refuted_at = (MskRecordTime){0};
     }
     storage->blocked_at = storage->lifting_until = (MskRecordTime){0};
     g_clear_pointer(&storage->cut_off, g_free);
@@ -147,10 +161,11 @@ lift(const MskJob *job)
     const MskHostRecord *record = job->data;
     g_autoptr(GError) error = NULL;
     g_autoptr(MskFenceDevice) device = msk_host_blocklist(job->context, record->host, &error);
+    bool has_old_guests = msk_host_has_old_guests(record);
     g_autofree char *stale =
-        record->storage.cut_off != NULL ? find_stale(job->context, record) : NULL;
+        record->storage.cut_off != NULL ? find_stale(job, record, &has_old_guests) : NULL;
     g_autofree char *said = NULL;
-    Lifting lifting = {.seen = record};
+    Lifting lifting = {.seen = record, .is_clean = stale == NULL};
 
     /* The way out for a device that has never worked. No evacuation has relied on this entry. */
     if (device == NULL && error == NULL && record->storage.cut_off == NULL) {
@@ -168,7 +183,9 @@ lift(const MskJob *job)
         return;
     }
     if (stale != NULL && run_agent(job, device, MSK_FENCE_VERB_STATUS, &said) != MSK_FENCE_DONE) {
-        msk_storage_note_wait(job, record, stale);
+        if (!has_old_guests) {
+            msk_storage_note_wait(job, record, stale);
+        }
         return;
     }
     lifting.timeout_us = MSK_SECONDS(device->timeout_s);
@@ -189,6 +206,7 @@ msk_watch_blocklist(MskJobs *jobs, const MskHostRecord *record, MskRecordTime no
 {
     g_autofree char *key = g_strconcat("blocklist of ", record->host->uuid, NULL);
 
+    msk_watch_old_guests(jobs, record, now);
     if (is_due(record, now) && msk_jobs_is_due(jobs, key, MSK_STORAGE_RETRY_US)) {
         msk_jobs_start(jobs, key, lift, msk_host_record_copy(record),
                        (GDestroyNotify) msk_host_record_free);

@@ -8,7 +8,8 @@
  *
  * A QEMU process that was cut off from Ceph all the time writes again as soon as the entry is gone.
  * So if the entry was the only proof, it stays until the host's own monitor shows that no such
- * process is left. A host that was really off has none, and its entry has only released its locks.
+ * process is left; old_guests.h ends those that are. A host that was really off has none, and its
+ * entry has only released its locks.
  */
 
 #include "engine/core/jobs.h"

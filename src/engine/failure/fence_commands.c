@@ -7,6 +7,7 @@
 #include "engine/core/records.h"
 #include "engine/failure/host_command.h"
 #include "engine/failure/host_fencing.h"
+#include "engine/failure/old_guests.h"
 #include "engine/failure/storage_watch.h"
 #include "engine/host/gates.h"
 #include "engine/host/liveness.h"
@@ -368,6 +369,15 @@ can_fence_missing(const MskOperator *who, const MskHostRecord *status, GError **
                       "is to be fenced already; 'masakari-status hosts' shows what it waits for");
 }
 
+/* This user or this machine has found none. @cause: (nullable) why not. */
+static bool
+do_only_engines_have_devices(const MskOperator *self, const MskHostRecord *status,
+                             const GError *cause)
+{
+    return (cause != NULL || self->context->settings->fence_file == NULL) &&
+           has_checked_devices(self, status->host);
+}
+
 /* Otherwise the request would be stored, and would never be carried out. */
 static bool
 has_usable_device(const MskOperator *self, const MskHostRecord *status, GError **error)
@@ -385,9 +395,7 @@ has_usable_device(const MskOperator *self, const MskHostRecord *status, GError *
     if (blocklist != NULL) {
         return true;
     }
-    /* This user or this machine lacks the devices, but the engines have them. */
-    if (plan == NULL && (cause != NULL || self->context->settings->fence_file == NULL) &&
-        has_checked_devices(self, status->host)) {
+    if (plan == NULL && do_only_engines_have_devices(self, status, cause)) {
         return true;
     }
     for (unsigned i = 0; plan != NULL && i < plan->devices->len; i++) {
@@ -495,9 +503,68 @@ is_loss_identified(const MskOperator *self, const MskHostRecord *status, GError 
                       "is not fenced: " MSK_STORAGE_UNIDENTIFIED ". Power the host off yourself");
 }
 
+/* ---- fence, for a host with old guests --------------------------------------------------- */
+
+bool
+msk_is_fenced_for_old_guests(const MskHostRecord *status)
+{
+    return msk_host_is_alive(status) && msk_host_has_old_guests(status);
+}
+
+static bool
+can_fence_old_guests(const MskOperator *who, const MskHostRecord *status, GError **error)
+{
+    if (!msk_is_fenced_for_old_guests(status)) {
+        return msk_refuse(status, error, "has just changed its state; nothing was changed");
+    }
+    if (status->wish.maintenance ||
+        (status->host->segment != NULL && !status->host->segment->enabled)) {
+        return msk_refuse(status, error, "is not fenced, as %s. Reboot it yourself",
+                          status->wish.maintenance ? "it is on maintenance"
+                                                   : "its segment is disabled");
+    }
+    return status->wish.fence < fence_wish_of(who) ||
+           msk_refuse(status, error,
+                      "is to be fenced already; 'masakari-status hosts' shows what it waits for");
+}
+
+static bool
+has_device_for_old_guests(const MskOperator *self, const MskHostRecord *status, GError **error)
+{
+    g_autofree char *obstacle = NULL;
+    g_autoptr(MskFencePlan) plan =
+        msk_old_guests_devices(self->context, status, self->is_forced, &obstacle);
+    g_autoptr(GError) cause = NULL;
+    g_autoptr(MskFencePlan) all = msk_host_fence_plan(self->context, status->host, false, &cause);
+
+    return plan != NULL || (all == NULL && do_only_engines_have_devices(self, status, cause)) ||
+           msk_refuse(status, error, "is not fenced: %s. You can also reboot it yourself",
+                      obstacle);
+}
+
+static bool
+store_old_guests_wish(MskRecordChange *change, void *data)
+{
+    MskHostCommand *command = data;
+
+    if (!can_fence_old_guests(command->who, change->host, &command->refusal)) {
+        return false;
+    }
+    change->host->wish.fence = fence_wish_of(command->who);
+    g_clear_pointer(&change->host->storage.wait_reason, g_free);
+    note_force(change, command);
+    msk_record_change_add_event(change, MSK_EVENT_FENCE_REQUESTED, NULL);
+    return true;
+}
+
+/* ---- fence, for any host ----------------------------------------------------------------- */
+
 bool
 msk_check_fenceable(const MskHostRecord *status, GError **error)
 {
+    if (msk_is_fenced_for_old_guests(status)) {
+        return can_fence_old_guests(&(MskOperator){0}, status, error);
+    }
     return msk_is_fenced_as_missing(status) ? can_fence_missing(&(MskOperator){0}, status, error)
                                             : can_fence_for_storage(status, error);
 }
@@ -506,8 +573,10 @@ bool
 msk_check_fence(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
     bool is_missing = msk_is_fenced_as_missing(status);
+    bool has_old_guests = msk_is_fenced_for_old_guests(status);
 
-    if (is_missing
+    if (has_old_guests ? !can_fence_old_guests(self, status, error)
+        : is_missing
             ? !can_fence_missing(self, status, error)
             : !can_fence_for_storage(status, error) || !is_loss_identified(self, status, error)) {
         return false;
@@ -515,6 +584,9 @@ msk_check_fence(const MskOperator *self, const MskHostRecord *status, GError **e
     if (msk_records_settings(self->context, status).dry_run) {
         return msk_refuse(status, error,
                           "is not fenced, as [host_failure] dry_run is set; nothing was changed");
+    }
+    if (has_old_guests) {
+        return has_device_for_old_guests(self, status, error);
     }
     if (is_missing) {
         return has_usable_device(self, status, error);
@@ -541,15 +613,20 @@ store_fence_request(MskRecordChange *change, void *data)
 bool
 msk_request_fence(const MskOperator *self, const MskHostRecord *status, GError **error)
 {
-    return msk_host_command_store(
-        status->host, msk_is_fenced_as_missing(status) ? store_fence_wish : store_fence_request,
-        &(MskHostCommand){.who = self}, error);
+    return msk_host_command_store(status->host,
+                                  msk_is_fenced_for_old_guests(status) ? store_old_guests_wish
+                                  : msk_is_fenced_as_missing(status)   ? store_fence_wish
+                                                                       : store_fence_request,
+                                  &(MskHostCommand){.who = self}, error);
 }
 
 /* A recovery that has begun is cancelled instead, which covers the request too. */
 bool
 msk_has_fence_request(const MskHostRecord *status)
 {
+    if (msk_is_fenced_for_old_guests(status)) {
+        return status->wish.fence != MSK_FENCE_BY_RULES;
+    }
     return status->storage.wish == MSK_LOSS_FENCE &&
            (!msk_host_state_is_failed(status->state) ||
             (msk_host_state_is_undecided(status->state) && status->notification_uuid == NULL &&
@@ -566,7 +643,11 @@ store_withdrawal(MskRecordChange *change, void *data)
             change->host, refusal,
             "has just changed its state; nothing was changed. Run this command again");
     }
-    change->host->storage.wish = MSK_LOSS_KEEP;
+    if (msk_is_fenced_for_old_guests(change->host)) {
+        change->host->wish.fence = MSK_FENCE_BY_RULES;
+    } else {
+        change->host->storage.wish = MSK_LOSS_KEEP;
+    }
     return msk_note_command(change, data);
 }
 

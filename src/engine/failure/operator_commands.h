@@ -60,6 +60,9 @@ bool msk_confirm_off(const MskOperator *self, const MskHost *host, GError **erro
 
 /** msk_is_fenced_as_missing: whether `host fence` is for its absence, and not for its storage. */
 bool msk_is_fenced_as_missing(const MskHostRecord *status);
+
+/** msk_is_fenced_for_old_guests: whether it is for a living host of old_guests.h. */
+bool msk_is_fenced_for_old_guests(const MskHostRecord *status);
 /** msk_check_fenceable: the part of the following that needs only the record, without --force. */
 bool msk_check_fenceable(const MskHostRecord *status, GError **error);
 /** msk_check_fence: whether the host is missing and has a usable device, or has lost a storage and

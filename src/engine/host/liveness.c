@@ -220,6 +220,8 @@ msk_liveness_add_proof(MskHostRecord *record, const MskProof *proof)
         /* The instances that the blocklist did not cover have waited for this. */
         if (proof->kind != MSK_PROOF_CUT_OFF && record->storage.cut_off != NULL) {
             g_clear_pointer(&record->storage.cut_off, g_free);
+            g_clear_pointer(&record->storage.wait_reason, g_free);
+            evidence->refuted_at = (MskRecordTime){0}; /* its old guests have ended */
             record->attempts.next = (MskRecordTime){0};
         }
     }

@@ -124,6 +124,28 @@ fence_missing(MskOperation *op, const MskOperator *who, const MskHostRecord *sta
     return say_outlook(op, status->host, error);
 }
 
+static bool
+fence_old_guests(MskOperation *op, const MskOperator *who, const MskHostRecord *status,
+                 GError **error)
+{
+    if (msk_operation_warn(
+            op,
+            "Fencing cuts the power of %s. That ends the old copies of its evacuated "
+            "instances, and also the instances that still work there. Their "
+            "evacuation loses the data on local disks.",
+            status->host->name)) {
+        return true;
+    }
+    if (!msk_request_fence(who, status, error)) {
+        return false;
+    }
+    msk_operation_say(op,
+                      "Host %s will be powered off, and what is left on it will be evacuated, "
+                      "unless the old copies end first.",
+                      status->host->name);
+    return say_outlook(op, status->host, error);
+}
+
 bool
 msk_operate_host_fence(MskOperation *op, GError **error)
 {
@@ -133,6 +155,9 @@ msk_operate_host_fence(MskOperation *op, GError **error)
     if (status == NULL || !check_intent(op, status, error) ||
         !open_backend(op, status->host, &who, error) || !msk_check_fence(&who, status, error)) {
         return false;
+    }
+    if (msk_is_fenced_for_old_guests(status)) {
+        return fence_old_guests(op, &who, status, error);
     }
     if (msk_is_fenced_as_missing(status)) {
         return fence_missing(op, &who, status, error);

@@ -3,6 +3,7 @@
 /* What the records say: which failures and outages are still open, and what they wait for. */
 
 #include "engine/host/gates.h"
+#include "engine/failure/old_guests.h"
 #include "engine/host/liveness.h"
 #include "operate/history/history_private.h"
 #include "checks/host_advice.h"
@@ -52,8 +53,8 @@ note_host_record(MskHistoryBuilder *self, const MskHostRecord *record, GHashTabl
     }
     if (record->evidence.refuted_at.us != 0) {
         entry = entry != NULL ? entry : msk_history_add_entry(self, &failure);
-        entry->is_refuted = true;
-        take_advice(self, entry, record, true);
+        entry->is_refuted = !msk_engine_ends_old_guests(record);
+        take_advice(self, entry, record, entry->is_refuted);
     }
     if (entry != NULL) {
         entry->is_host_missing = !msk_host_is_alive(record);

@@ -3,6 +3,7 @@
 /* For each host of an incident: what the engine will do, whether it needs an operator, and the
  * steps. */
 
+#include "engine/failure/old_guests.h"
 #include "engine/host/liveness.h"
 #include "engine/host/wait.h"
 #include "engine/settings/time_limits.h"
@@ -81,6 +82,9 @@ look_ahead(const MskIncidentHost *self, const MskIncidentHostFacts *facts,
         return (Outlook){.text = self->state <= MSK_RECOVERING
                                      ? "The engine only observes, and does nothing."
                                      : NULL};
+    }
+    if (msk_engine_ends_old_guests(record)) {
+        return (Outlook){.text = "The engine ends the old copies, if need be by a power-off."};
     }
     if (record->evidence.refuted_at.us != 0 || record->power.victim != NULL) {
         return (Outlook){.needs_operator = true};

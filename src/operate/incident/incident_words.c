@@ -75,6 +75,10 @@ tell_present(const MskIncidentHost *self)
 {
     const MskHostRecord *record = self->record;
 
+    if (msk_host_has_old_guests(record)) {
+        return "is back, and still runs old copies of its evacuated instances. Ceph blocks their "
+               "writes, but they use the same addresses.";
+    }
     if (record->evidence.refuted_at.us != 0) {
         return "has lived through its evacuation, so its instances may run twice and corrupt their "
                "disks.";

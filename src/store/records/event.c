@@ -36,6 +36,15 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                                 0},
     [MSK_EVENT_HOST_UNBLOCKED] = {"host_unblocked", "Host {host} is no longer on Ceph's blocklist",
                                   NO_TASK, 0},
+    [MSK_EVENT_OLD_GUESTS_FOUND] = {"old_guests_found",
+                                    "Host {host} is back without having booted, and still runs "
+                                    "the old copies of its evacuated instances",
+                                    NO_TASK, 0},
+    [MSK_EVENT_OLD_GUESTS_FENCED] =
+        {"old_guests_fenced",
+         "The engine has used {device} to power off host {host}, because it still ran the old copy "
+         "of evacuated instance {old}",
+         NO_TASK, 0},
 
     [MSK_EVENT_FENCE_REQUESTED] = {"fence_requested", "{user} asked for host {host} to be fenced",
                                    NO_TASK, 0},

@@ -72,6 +72,12 @@ msk_host_is_proven_off(const MskHostRecord *self)
 }
 
 bool
+msk_host_has_old_guests(const MskHostRecord *self)
+{
+    return self->evidence.refuted_at.us != 0 && self->storage.cut_off != NULL;
+}
+
+bool
 msk_host_lacks_storage(const MskHostRecord *self)
 {
     return self->storage.lost_at.us != 0;

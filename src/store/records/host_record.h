@@ -132,7 +132,7 @@ typedef struct {
 
     /* Ceph's blocklist; see engine/failure/blocklist_watch.h. */
     MskRecordTime blocked_at;    /* 0 unless it may have an entry there */
-    MskRecordTime lifting_until; /* until then an agent may be removing that entry */
+    MskRecordTime lifting_until; /* until then an agent may be removing it, or the old guests */
     char *cut_off;               /* (nullable) what is blocked, while that is the only proof */
 } MskHostStorage;
 
@@ -187,6 +187,9 @@ void msk_host_record_clear_suspicion(MskHostRecord *self);
 /** msk_host_is_proven_off: whether it has no power, by a proof that does not expire and that
  *  nothing has cast doubt on. */
 bool msk_host_is_proven_off(const MskHostRecord *self);
+
+/** msk_host_has_old_guests: see engine/failure/old_guests.h. */
+bool msk_host_has_old_guests(const MskHostRecord *self);
 
 bool msk_host_lacks_storage(const MskHostRecord *self);
 
