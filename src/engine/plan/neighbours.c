@@ -6,13 +6,18 @@
 #include "engine/host/host_table.h"
 #include "engine/host/liveness.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/monitors.h"
+
+#define JITTER_US MSK_SECONDS(1) /* of a check-in */
 
 /* The hosts that the records of the missing ones name. */
 typedef struct {
     const MskRecoveryContext *context;
-    GPtrArray *records;  /* (nullable) see msk_host_table_list_lost() */
-    GHashTable *lost_at; /* a name, as its cluster spells it, to the latest MskRecordTime */
-    MskHostView view;    /* for the time */
+    GPtrArray *records;      /* (nullable) see msk_host_table_list_lost() */
+    GHashTable *lost_at;     /* a name, as its cluster spells it, to the latest MskRecordTime */
+    MskHostView view;        /* for the time */
+    MskRecordTime since;     /* an earlier loss no longer counts */
+    MskRecordTime silent_at; /* the first missed signal of a host that nobody has reported; or 0 */
 } Losses;
 
 static void
@@ -25,16 +30,32 @@ clear_losses(Losses *self)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Losses, clear_losses)
 
 static void
-add_names(Losses *self, const char *lines, MskRecordTime at)
+add_name(const Losses *self, const char *name, MskRecordTime at)
 {
-    g_auto(GStrv) names = g_strsplit(lines, "\n", -1);
+    const MskRecordTime *known = g_hash_table_lookup(self->lost_at, name);
+
+    if (known == NULL || msk_is_later(at, *known)) {
+        g_hash_table_insert(self->lost_at, g_strdup(name), g_memdup2(&at, sizeof at));
+    }
+}
+
+static void
+add_loss(Losses *self, const MskHostRecord *record)
+{
+    MskRecordTime at = msk_later_of(record->evidence.missing_since, record->evidence.reported_at);
+    const char *lines = record->power.lost_with;
+
+    if (!msk_is_later(at, self->since)) {
+        return;
+    }
+    g_auto(GStrv) names = g_strsplit(lines != NULL ? lines : "", "\n", -1);
 
     for (char **name = names; *name != NULL; name++) {
-        const MskRecordTime *known = g_hash_table_lookup(self->lost_at, *name);
-
-        if (known == NULL || msk_is_later(at, *known)) {
-            g_hash_table_insert(self->lost_at, g_strdup(*name), g_memdup2(&at, sizeof at));
-        }
+        add_name(self, *name, at);
+    }
+    if (record->evidence.is_unreported &&
+        (self->silent_at.us == 0 || msk_is_later(self->silent_at, record->power.missed_at))) {
+        self->silent_at = record->power.missed_at;
     }
 }
 
@@ -52,21 +73,41 @@ read_losses(MskRecovery *recovery)
 
     for (unsigned i = 0; is_read && i < self.records->len; i++) {
         const MskHostRecord *record = g_ptr_array_index(self.records, i);
-        MskRecordTime at =
-            msk_later_of(record->evidence.missing_since, record->evidence.reported_at);
 
-        if (record->power.lost_with == NULL || msk_host_is_alive(record)) {
+        if (msk_host_is_alive(record) ||
+            (record->power.lost_with == NULL && !record->evidence.is_unreported)) {
             continue;
         }
         is_read = self.view.now.us != 0 ||
                   MSK_RECOVERY_RETRY(recovery, msk_host_table_view, context->hosts, recovery->host,
                                      &settings, &self.view) == MSK_STORE_DONE;
-        if (is_read &&
-            msk_age_us(at, self.view.now) < MAX(settings.storm_window_us, MSK_NOVA_DOWN_US)) {
-            add_names(&self, record->power.lost_with, at);
+        self.since = msk_time_add(self.view.now, -MAX(settings.storm_window_us, MSK_NOVA_DOWN_US));
+        if (is_read) {
+            add_loss(&self, record);
         }
     }
     return self;
+}
+
+/* Without a cluster, the first host of a rack is found ten to twenty seconds after the power cut.
+ * Its record cannot name all others by then, but most of them are late with a check-in. This reads
+ * all monitors, so it is done for a plan and not for each request. */
+static void
+add_late_hosts(const Losses *self)
+{
+    g_autoptr(GPtrArray) late = NULL;
+
+    if (self->silent_at.us == 0 ||
+        msk_store_late_check_ins(
+            self->context->store, msk_time_add(self->silent_at, -MSK_SAME_CAUSE_US),
+            msk_time_add(self->view.now, -JITTER_US), &late, NULL) != MSK_STORE_DONE) {
+        return;
+    }
+    for (unsigned i = 0; i < late->len; i++) {
+        const MskLateCheckIn *one = g_ptr_array_index(late, i);
+
+        add_name(self, one->host_name, one->due_at);
+    }
 }
 
 /* Returns: (nullable) */
@@ -139,6 +180,13 @@ list_unheard(const Losses *self, const MskSurvey *hosts, const char *only)
     void *name = NULL;
     void *lost_at = NULL;
 
+    for (unsigned i = 0; self->view.now.us != 0 && i < hosts->cloud.hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(hosts->cloud.hosts, i);
+
+        if (host->is_unheard && msk_is_later(host->lost_at, self->since)) {
+            add_name(self, host->name, host->lost_at);
+        }
+    }
     g_hash_table_iter_init(&iter, self->lost_at);
     while (g_hash_table_iter_next(&iter, &name, &lost_at)) {
         MskTarget *host =
@@ -176,10 +224,17 @@ msk_load_targets(MskRecovery *recovery, MskSurvey *hosts)
         MSK_STORE_DONE) {
         return false;
     }
-    g_autoptr(GPtrArray) unheard = msk_list_unheard(recovery, hosts);
+    g_auto(Losses) losses = read_losses(recovery);
+
+    add_late_hosts(&losses);
+    g_autoptr(GPtrArray) unheard = list_unheard(&losses, hosts, NULL);
 
     for (unsigned i = 0; i < unheard->len; i++) {
-        ((MskTarget *) g_ptr_array_index(unheard, i))->is_unheard = true;
+        MskTarget *host = g_ptr_array_index(unheard, i);
+        const MskRecordTime *at = g_hash_table_lookup(losses.lost_at, host->name);
+
+        host->is_unheard = true;
+        host->lost_at = at != NULL ? *at : host->lost_at; /* else a record keeps naming it */
     }
     return !msk_recovery_is_stopped(recovery);
 }
@@ -188,8 +243,9 @@ MskSurvey *
 msk_load_unheard(MskRecovery *recovery)
 {
     g_auto(Losses) losses = read_losses(recovery);
-    g_autoptr(MskSurvey) hosts =
-        g_hash_table_size(losses.lost_at) > 0 ? msk_survey_new(MSK_SURVEY_HOSTS) : NULL;
+    g_autoptr(MskSurvey) hosts = g_hash_table_size(losses.lost_at) > 0 || losses.silent_at.us != 0
+                                     ? msk_survey_new(MSK_SURVEY_HOSTS)
+                                     : NULL;
 
     return hosts != NULL && msk_load_targets(recovery, hosts) ? g_steal_pointer(&hosts) : NULL;
 }

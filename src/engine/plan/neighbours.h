@@ -6,7 +6,8 @@
  *
  * When a rack loses its power, its first host is evacuated before the others have been reported,
  * and Nova shows those up for a minute. An evacuation to one of them would be lost. The record of
- * the failed host names them, and a later heartbeat, check-in or answer of libvirt clears each.
+ * the failed host names them, or they are late with a check-in. A later heartbeat, check-in or
+ * answer of libvirt clears each.
  *
  * Threads: any of a recovery. The functions block. What cannot be read counts as heard.
  */
@@ -25,7 +26,8 @@ bool msk_is_unheard(MskRecovery *recovery, const MskSurvey *hosts, const char *n
  *  Returns: false when the recovery was stopped. */
 bool msk_load_targets(MskRecovery *recovery, MskSurvey *hosts);
 
-/** msk_load_unheard: Returns: (transfer full) (nullable) the same, unless no host is named. */
+/** msk_load_unheard: Returns: (transfer full) (nullable) the same, unless no host can be unheard.
+ */
 MskSurvey *msk_load_unheard(MskRecovery *recovery);
 
 /** msk_wait_for_unheard: waits while a host that @hosts took for unheard is neither heard nor found

@@ -14,6 +14,7 @@
  * Pure. survey.h collects the input.
  */
 
+#include "base/clocks.h"
 #include "compute/cloud_records.h"
 #include "compute/server.h"
 #include "engine/core/reasons.h"
@@ -94,14 +95,15 @@ typedef struct {
     bool is_reserved;
     bool is_dead; /* it has failed, and has not come back */
     bool is_in_service;
-    bool is_to_return;  /* the plan is for the time after it was taken back */
-    bool is_draining;   /* it takes no instances */
-    bool is_suspected;  /* it was reported as failed, and its recovery has not ended */
-    bool is_failed;     /* its instances are waiting for a new host, or are assumed to be */
-    bool is_at_gates;   /* its evacuation has not begun, and may never begin */
-    bool must_answer;   /* it is not known to be off, so it may be running any instance */
-    bool lacks_storage; /* so it is no target, whatever the backend says */
-    bool is_unheard;    /* the same; see neighbours.h. Only recoveries set it */
+    bool is_to_return;     /* the plan is for the time after it was taken back */
+    bool is_draining;      /* it takes no instances */
+    bool is_suspected;     /* it was reported as failed, and its recovery has not ended */
+    bool is_failed;        /* its instances are waiting for a new host, or are assumed to be */
+    bool is_at_gates;      /* its evacuation has not begun, and may never begin */
+    bool must_answer;      /* it is not known to be off, so it may be running any instance */
+    bool lacks_storage;    /* so it is no target, whatever the backend says */
+    bool is_unheard;       /* the same; see neighbours.h. Only recoveries set it */
+    MskRecordTime lost_at; /* of such a host, or 0 */
     MskWay ways[2];     /* of its recovery; the second is for the instances that the first leaves */
     MskReason obstacle; /* to its recovery */
     MskReason doubt;

@@ -574,6 +574,15 @@ read_presence(World *self, GError **error)
 }
 
 static MskStoreResult
+read_late_check_ins(World *self, GError **error)
+{
+    g_autoptr(GPtrArray) hosts = NULL;
+
+    return msk_store_late_check_ins(self->store, (MskRecordTime){0}, MSK_NEVER_AGAIN, &hosts,
+                                    error);
+}
+
+static MskStoreResult
 pause_all(World *self, GError **error)
 {
     MskPause *pause = NULL;
@@ -926,6 +935,7 @@ static const struct {
     {"start_change", change_start},
     {"start_queue", list_starts},
     {"monitor_presence", read_presence},
+    {"late_check_ins", read_late_check_ins},
     {"pause", pause_all},
     {"resume", resume_all},
     {"sources", list_sources},

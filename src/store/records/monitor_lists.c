@@ -555,6 +555,53 @@ msk_store_hosts_with_check_ins(MskStore *self, GPtrArray **ret, GError **error)
     return msk_rows_hand_over_list(result, ret, found);
 }
 
+static void
+free_late(void *data)
+{
+    g_free(((MskLateCheckIn *) data)->host_name);
+    g_free(data);
+}
+
+typedef struct {
+    MskRecordTime after;
+    MskRecordTime before;
+    GPtrArray *found;
+} LateQuery;
+
+#define NEXT_CHECK_IN "s.seen_at + s.interval_s * 1000000"
+
+static MskStoreResult
+late_work(MskDb *db, void *data, GError **error)
+{
+    LateQuery *self = data;
+    g_autoptr(MskDbStatement) row =
+        msk_db_query(db,
+                     "SELECT h.name, " NEXT_CHECK_IN MSK_FROM_SENDERS
+                     " JOIN hosts h ON h.uuid = m.host_uuid WHERE "
+                     "h.deleted = 0 AND m.is_foreign = 0 AND s.interval_s > 0 AND " NEXT_CHECK_IN
+                     " BETWEEN ? AND ?",
+                     MSK_DB_ARGS(MSK_DB_I(self->after.us), MSK_DB_I(self->before.us)), error);
+    int more = -1;
+
+    g_ptr_array_set_size(self->found, 0);
+    while (row != NULL && (more = msk_db_step(row, error)) > 0) {
+        const MskLateCheckIn one = {msk_db_dup(row, 0), {msk_db_int(row, 1)}};
+
+        g_ptr_array_add(self->found, g_memdup2(&one, sizeof one));
+    }
+    return more == 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_late_check_ins(MskStore *self, MskRecordTime after, MskRecordTime before, GPtrArray **ret,
+                         GError **error)
+{
+    LateQuery query = {after, before, g_ptr_array_new_with_free_func(free_late)};
+    MskStoreResult result = msk_store_look(self, late_work, &query, error);
+
+    return msk_rows_hand_over_list(result, ret, query.found);
+}
+
 #define SELECT_PRESENCE "SELECT m.host_uuid, m.boot_seen_at, " MSK_STAMP_DUE("s.") MSK_FROM_SENDERS
 
 static MskStoreResult

@@ -183,6 +183,16 @@ typedef enum {
     MSK_MONITOR_JUST_BOOTED, /* on time, and its host has booted within the last minute */
 } MskMonitorPresence;
 
+typedef struct {
+    char *host_name;
+    MskRecordTime due_at;
+} MskLateCheckIn;
+
+/** msk_store_late_check_ins: the monitors whose next check-in was due between these times, without
+ *  any grace. @ret: (out) (transfer full) (element-type MskLateCheckIn) Returns: DONE. */
+MskStoreResult msk_store_late_check_ins(MskStore *self, MskRecordTime after, MskRecordTime before,
+                                        GPtrArray **ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 /** msk_store_monitor_presence: @ret: (out) (transfer full) a host's uuid to the MskMonitorPresence
  *  of its instance monitor. Returns: DONE. */
 MskStoreResult msk_store_monitor_presence(MskStore *self, GHashTable **ret,
