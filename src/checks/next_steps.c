@@ -526,7 +526,7 @@ static void
 offer_for_old_guests(const Offer *self)
 {
     if (self->advice->advice != NULL) {
-        add_work_by_hand(self->steps, "End the old copies", MSK_END_OLD_GUESTS ".");
+        add_work_by_hand(self->steps, "By hand", MSK_END_OLD_GUESTS ".");
         offer(self, ALTERNATIVE, MSK_DO_FENCE,
               "If the instances that still work there may be restarted elsewhere.");
     }

@@ -3,6 +3,8 @@
 
 The simulator has the rules and their times (scenarios/hosts/silence.txt); these are the real
 programs, agents and commands."""
+import contextlib
+import sqlite3
 import time
 
 import pytest
@@ -91,6 +93,37 @@ def test_a_host_that_has_lived_through_its_evacuation_is_critical():
         finding = wait_finding(site, "may_run_twice", "cmp1")
         assert finding["level"] == "critical"
         assert nova.guest in finding["text"] or "guest" in finding["text"]
+
+
+def test_old_guests_need_an_operator_only_if_the_engine_cannot_end_them():
+    """scenarios/hosts/old_guests.txt has what the engine does with this record."""
+    with living_host() as (site, nova):
+        site.devices(cmp1=site.agents.device(nova.machine))
+        site.segment_of("auto", "cmp1", "cmp2")
+        engine = site.engine()
+        site.finish(site.report())
+        engine.stop()
+        path = site.services.dir / "masakari.sqlite"
+        with contextlib.closing(sqlite3.connect(path, timeout=60)) as database, database:
+            database.execute(
+                "UPDATE masakari_c_host_states SET state = 'returning', absence = 'none',"
+                " proof_kind = NULL, refuted_at = 1, blocked_at = 1, cut_off = 'Ceph cluster 1',"
+                " storage_wait_reason = 'instance db has no disk in that Ceph cluster'")
+
+        def incident():
+            return " ".join(run(site, "masakari-status", "incidents").stdout.split())
+
+        assert "needs you" in incident().lower() and "virsh destroy" in incident()
+        assert "Power the host off now" not in incident()
+        assert "Leave it on the blocklist" in " ".join(
+            run(site, "masakari-status", "doctor").stdout.split())
+
+        done = run(site, "masakari-manage", "host", "fence", "cmp1", "--yes")
+        assert done.returncode != 0 and "no fence device of it is verified" in done.stderr, done
+        done = run(site, "masakari-manage", "host", "fence", "cmp1", "--yes", "--force")
+        assert done.returncode == 0, done
+        assert "The engine ends the old copies" in incident()
+        assert "needs you" not in incident().lower()
 
 
 @pytest.mark.full
