@@ -19,7 +19,11 @@ node_text(cmap_handle_t map, unsigned position, const char *name)
 {
     g_autofree char *key = g_strdup_printf("nodelist.node.%u.%s", position, name);
     char *value = NULL;
-    char *copy = cmap_get_string(map, key, &value) == CS_OK ? g_strdup(value) : NULL;
+
+    if (cmap_get_string(map, key, &value) != CS_OK) {
+        return NULL; /* it may have set and freed the value */
+    }
+    char *copy = g_strdup(value);
 
     free(value); /* Corosync allocates with malloc */
     return copy;

@@ -7,7 +7,8 @@
  * A link is broken if this host reaches no majority of the members over it. So one pulled cable is
  * named by its own host, and not by all the others too.
  *
- * Threads: any. Source: cmap_keys(7), "STATS KEYS".
+ * Threads: that of corosync.h, as libcmap shares its handles without a lock.
+ * Source: cmap_keys(7), "STATS KEYS".
  */
 
 /**

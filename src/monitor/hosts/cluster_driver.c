@@ -321,7 +321,6 @@ do_look(void *data)
     look->state = msk_crm_mon_run(look->asks_members, &look->error);
     if (look->state != NULL) {
         find_devices(look->state);
-        look->state->broken_links = look->asks_members ? NULL : msk_corosync_broken_links();
     }
 }
 
@@ -403,6 +402,9 @@ on_looked(void *data)
             look->state->is_quorate = false; /* Pacemaker lags behind Corosync */
             look->state->lacks_votes = true;
             look->state->waits_for_all = msk_corosync_waits_for_all(self->corosync);
+        }
+        if (self->corosync != NULL && msk_corosync_is_connected(self->corosync)) {
+            look->state->broken_links = msk_corosync_broken_links();
         }
         look->state->follows_gap = self->has_reconnected;
         self->has_reconnected = false;
