@@ -106,6 +106,7 @@ typedef struct {
     bool wait_ends;
     bool has_power;
     bool is_parked;
+    bool is_unanswered; /* by its devices */
 } Stage;
 
 static bool
@@ -128,6 +129,7 @@ apply_stage(MskRecordChange *change, void *data)
         host->notification_uuid = g_strdup(RECEIPT);
     }
     host->power.had_power |= stage->has_power;
+    host->power.unanswered_since = stage->is_unanswered ? change->now : (MskRecordTime){0};
     msk_record_change_enter(change, stage->state, "a test");
     msk_host_record_wait(
         host, stage->gate, stage->gate,
@@ -262,7 +264,7 @@ test_the_first_query_needs_nobody(Site *self, G_GNUC_UNUSED const void *data)
                                         &(MskRecordScope){.host_uuid = self->h1->uuid},
                                         apply_unreported, NULL, &changed, error));
     expect_incident(self, "state", "recovering");
-    answer(self, MSK_SAID_NOTHING, changed.now);
+    enter(self, self->h1, (Stage){MSK_HOST_FENCING, "fencing", .is_unanswered = true});
     expect_incident(self, "state", "needs_operator");
 }
 
@@ -280,7 +282,7 @@ test_a_host_dies_with_its_bmc(Site *self, G_GNUC_UNUSED const void *data)
 
     list_h1(self, at);
     answer(self, MSK_SAID_NOTHING,
-           enter(self, self->h1, (Stage){MSK_HOST_FENCING, .gate = "fencing"}));
+           enter(self, self->h1, (Stage){MSK_HOST_FENCING, "fencing", .is_unanswered = true}));
     expect_down(self, "2");
     expect_incident(self, "title", "h1 failed: 2 instances down, needs you");
     expect_incident(self, "sentences.1",
@@ -334,7 +336,7 @@ test_the_last_forecast_stands_in_for_the_list(Site *self, G_GNUC_UNUSED const vo
 
     msk_stored_forecast_host(forecast, self->h1->uuid)->n[MSK_COUNT_RUNNING] = 14;
     ASSERT_DONE(msk_store_forecast_replace(self->store, forecast, error));
-    enter(self, self->h1, (Stage){MSK_HOST_FENCING, .gate = "fencing"});
+    enter(self, self->h1, (Stage){MSK_HOST_FENCING, "fencing", .is_unanswered = true});
     expect(self, msk_view_summary, "down.estimated", "14");
     expect_incident(self, "title", "h1 failed: about 14 instances down, needs you");
 }
@@ -365,9 +367,9 @@ test_a_storm_is_one_incident(Site *self, G_GNUC_UNUSED const void *data)
 
     list_h1(self, enter(self, self->h1, storm));
     enter(self, self->h2, storm);
-    expect_incident(self, "title",
-                    "2 hosts stopped answering: 2 instances unreachable, more unreachable, no "
-                    "action needed yet");
+    expect_incident(
+        self, "title",
+        "2 hosts stopped answering: 2 instances unreachable, more unreachable, needs you");
     self->query.incident = read_at(self, msk_view_summary, "needs.1.incident");
 
     enter(self, self->h1, (Stage){.state = MSK_HOST_IN_SERVICE});
