@@ -467,6 +467,9 @@ offer_release(const Offer *self)
         offer(self, ALTERNATIVE, MSK_DO_RELEASE,
               "If the host's instances do not use that storage.");
     } else {
+        if (self->wait.prevention == MSK_DO_PAUSE) {
+            offer(self, RECOMMENDED, MSK_DO_PAUSE, "If the host must keep its power.");
+        }
         offer(self, ALTERNATIVE, MSK_DO_RELEASE, "If the host cannot wait for its turn.");
     }
 }

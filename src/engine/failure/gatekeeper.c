@@ -218,12 +218,11 @@ ask_gates(Keeper *self, MskGateAnswer *ret)
 
     *ret = msk_ask_gates(&gate_facts, NULL);
     /* A host that is only to be queried needs no questions, unless its own device is suspect. And
-     * one lost answer of Nova does not interrupt a wait that a question has begun. */
+     * a wait that a question has begun is not interrupted while the signs of life are watched. */
     bool is_asked = ret->position == MSK_GATE_NEEDS_FENCING
                         ? !is_only_queried(self) || self->view.status->power.victim != NULL
                         : ret->gate == MSK_WAIT_PROOF && ret->position == MSK_GATE_CLOSED &&
-                              self->check.life.verdict == MSK_LIFE_UNREACHABLE &&
-                              self->others != NULL;
+                              self->fencing_failure == NULL && self->others != NULL;
 
     if (!is_asked) {
         g_clear_pointer(&self->others, g_ptr_array_unref);

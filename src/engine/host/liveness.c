@@ -628,15 +628,6 @@ add_membership(MskHostRecord *record, const MskLifeCheck *check)
     return true;
 }
 
-/* Corosync stops early in a shutdown, and at each update of its package. The storage heartbeat goes
- * on meanwhile, but the control plane hears the host. */
-static bool
-is_heard_leaving(const MskHostRecord *record, const MskHostContact *contact)
-{
-    return record->evidence.isolated_at.us == 0 && msk_contact_is_on_time(contact) &&
-           (contact->is_shutting_down || contact->is_outside_corosync);
-}
-
 bool
 msk_liveness_add_check(MskHostRecord *record, const MskLifeCheck *check)
 {
@@ -644,7 +635,8 @@ msk_liveness_add_check(MskHostRecord *record, const MskLifeCheck *check)
     bool has_rejoined = add_membership(record, check);
     bool has_changed = add_signs(record, check);
 
-    if (!is_heard_leaving(record, &check->contact)) {
+    /* A host is not isolated while its check-ins may go on, as they do in a shutdown. */
+    if (record->evidence.isolated_at.us != 0 || !msk_contact_is_on_time(&check->contact)) {
         has_changed = msk_liveness_add_beat(record, check->beat, check->now) || has_changed;
     }
     return msk_liveness_date_loss(record, check) || has_changed || is_refuted || has_rejoined;

@@ -82,6 +82,7 @@ static const Case cases[] = {
 
     {"the other hosts have no storage", "storage", OFF, 5, OPERATOR(STORAGE), "storage works"},
     {"it is next at the rate gate", "rate", TIMED | OFF, 200, AT_ITS_TIME(RATE), "its turn"},
+    {"it is next, and has power", "rate", TIMED | HAS_POWER, 200, POWER_OFF(RATE, PAUSE), "powers"},
     {"its turn is not known", "rate", OFF, 5, OPERATOR(RATE), "Many other hosts"},
 
     {"a device may be another host's", "device", HAS_POWER, 5, OPERATOR(DEVICE), "wrong host"},

@@ -69,7 +69,9 @@ static const MskWaitType types[MSK_N_WAITS] = {
     [MSK_WAIT_RATE] =
         {.name = "rate",
          .outlook = "Many other hosts come first. The engine evacuates it when it has its turn.",
-         .timed_outlook = "Other hosts come first. The engine evacuates it when it has its turn.",
+         .timed_outlook = "Other hosts come first. When it has its turn, the engine powers it off "
+                          "unless it is off, and evacuates it.",
+         .prevention = MSK_DO_PAUSE,
          .life_poll_us = MSK_SECONDS(5),
          .keeps_place = true,
          .advice = "Wait for the host's turn, or run",
@@ -340,7 +342,7 @@ msk_host_wait(const MskHostRecord *record, MskRecordTime now)
     if (wait.until.wall_us != 0 && type->timed_outlook != NULL) {
         wait.end = MSK_ENDS_AT;
         wait.outlook = type->timed_outlook;
-        wait.prevention = type->prevention;
+        wait.prevention = record->evidence.proof_kind == NULL ? type->prevention : MSK_DO_NOTHING;
     }
     wait.may_end_by_itself = wait.end != MSK_ENDS_BY_OPERATOR || type->is_retried;
     wait.is_overdue = is_overdue(record, kind, now);
