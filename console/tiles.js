@@ -27,7 +27,7 @@ function rankOf(host) {
 function drawTile(host) {
     const { tone, text } = hostLook(host);
     const details = [
-        host.down > 0 ? `${count(host.down, "instance")} down`
+        host.down > 0 ? `${count(host.down, "instance")} ${host.isolated ? "unreachable" : "down"}`
             : host.instances !== null && count(host.instances, "instance"),
         host.down === 0 && Boolean(host.unprotected) && `${host.unprotected} unprotected`,
         host.needs_operator && host.down === 0 && "needs you",
@@ -38,7 +38,7 @@ function drawTile(host) {
                          class: rankOf(host) < 1 ? `${tone} alarm` : tone },
         h("b", null, name(host.name)),
         h("span.tone", null, text),
-        h("small", { class: host.down > 0 && "tone failed" }, details));
+        h("small", { class: host.down > 0 && `tone ${host.isolated ? tone : "failed"}` }, details));
 }
 
 /**
@@ -107,7 +107,7 @@ export function drawHosts(summary, filter) {
     const rankOfSegment = ({ hosts }) => Math.min(FIRST_CALM, ...hosts.slice(0, 1).map(rankOf));
     const hasDots = filter.segment === undefined &&
         segments.reduce((n, { hosts }) => n + hosts.length, 0) > MAX_NAMED;
-    const states = Object.entries(summary.states).filter(([, n]) => n > 0)
+    const states = Object.entries(summary.shown_states).filter(([, n]) => n > 0)
         .map(([state, n]) => `${number(n)} ${words(state)}`);
 
     segments.sort((a, b) => rankOfSegment(a) - rankOfSegment(b) || compare(a.name, b.name));

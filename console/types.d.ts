@@ -71,6 +71,7 @@ interface Tile {
     state: HostState;
     reserved: boolean;
     missing: boolean;
+    isolated: boolean;
     verified: boolean;
     needs_operator: boolean;
     finding: Level | null;
@@ -121,6 +122,7 @@ interface Summary {
                   text: string; protected: number; time: Time | null };
     findings: Record<Level | "acknowledged", number>;
     states: Record<HostState, number>;
+    shown_states: Record<HostState | "isolated", number>;
     segments: Segment[];
     pauses: Pause[];
     work: Work[];
@@ -221,6 +223,13 @@ interface Health extends Page {
     devices: Device[];
 }
 
+interface Fault {
+    title: string;
+    outcome: "keeps_running" | "evacuated" | "evacuated_unfenced" | "needs_operator" | "unknown";
+    text: string;
+    remedy: string | null;
+}
+
 interface Host {
     name: string;
     segment: string | null;
@@ -229,6 +238,8 @@ interface Host {
     since: Time | null;
     cause: string | null;
     missing_since: Time | null;
+    isolated: boolean;
+    faults: Fault[] | null;
     verified: boolean;
     may_run_twice: boolean;
     failure_id: string | null;

@@ -16,11 +16,14 @@ const STATE_TONES = { in_service: "done", suspect: "failed", fencing: "failed",
 
 /**
  * A host is green only if it is known to be well.
- * @param {{state: HostState, missing: boolean, verified: boolean, finding: Level | null,
- *     unprotected?: number | null, isDraining?: boolean}} host
+ * @param {{state: HostState, missing: boolean, isolated: boolean, verified: boolean,
+ *     finding: Level | null, unprotected?: number | null, isDraining?: boolean}} host
  * @returns {{tone: Tone, text: string}}
  */
-export function hostLook({ state, missing, verified, finding, unprotected, isDraining }) {
+export function hostLook({ state, missing, isolated, verified, finding, unprotected, isDraining }) {
+    if (isolated && state !== "maintenance") {
+        return { tone: "held", text: "isolated" };
+    }
     if (missing && ["in_service", "maintenance", "degraded", "returning"].includes(state)) {
         return { tone: state === "maintenance" ? "held" : "failed",
                  text: state === "in_service" ? "missing" : `${words(state)}, missing` };

@@ -35,7 +35,8 @@ class Summary(Show):
                 "needs": [f"{need['title']}{'; waits for' if need.get('waits') else ''}:"
                           f" {need['text']}"
                           for need in answer["needs"] if not need.get("incident")],
-                **{key: answer[key] for key in ("needs_total", "states", "pauses", "engines")}}
+                **{key: answer[key] for key in ("needs_total", "states", "pauses", "engines")},
+                "states": answer.get("shown_states", answer["states"])}
 
 
 def command_line(action: Json) -> str:
@@ -140,6 +141,13 @@ class Host(Show):
     """Show the state of a host, and what it waits for"""
     route, member = "hosts/{host}", "host"
     options = (LIVE,)
+
+    def answer(self, arguments: argparse.Namespace) -> Json:
+        answer = super().answer(arguments)
+        if arguments.formatter != "table" or not answer.get("faults"):
+            return answer
+        return {**answer, "faults": wrapped(*(
+            f"{one['title']}: {one['text']} {one['remedy'] or ''}" for one in answer["faults"]))}
 
 
 class WhatIf(List):

@@ -35,6 +35,11 @@ const COMMANDS = {
     maintenance: ["host drain", "host power-on", "host maintenance off", "host return"],
 };
 
+/** @type {Record<Fault["outcome"], [Tone, string]>} */
+const OUTCOMES = { keeps_running: ["done", "keeps running"], evacuated: ["running", "evacuated"],
+                   evacuated_unfenced: ["failed", "evacuated without fencing"],
+                   needs_operator: ["held", "needs you"], unknown: ["ignored", "not known"] };
+
 /** @param {Host} host @param {(Action | null)[]} offered elsewhere on the page @returns {Child} */
 function drawCommands(host, offered) {
     const isInService = host.state === "in_service";
@@ -136,7 +141,8 @@ function drawForecast(forecast, host, { backend, observe_only: isObserver }) {
     if (host.missing_since !== null) { // a forecast of its failure would be confusing
         return h("div.card", null, table(["Instance", "Should be", "Now"], forecast.instances.map(
             (instance) => [instanceName(instance), instance.wanted,
-                           instance.down !== null && pill("failed", "down")])));
+                           instance.down !== null && (host.isolated ? pill("held", "unreachable")
+                                                                    : pill("failed", "down"))])));
     }
     return h("div.card.forecast", null,
         h("p.verdict", null, `If this host fails${isObserver ? " and the engine acted" : ""}, ${
@@ -145,6 +151,14 @@ function drawForecast(forecast, host, { backend, observe_only: isObserver }) {
                            ` ${count(nLosing, "instance")} would lose the data on local disks.`),
           forecast.next_marker !== null && " It has more; masakari-status what-if lists all."),
         drawInstances(forecast, { withHost: false, withCommands: backend === "libvirt" }));
+}
+
+/** @param {Host} host @returns {Child} */
+function drawFaults({ faults }) {
+    return faults !== null && section("If this host has a fault", null, h("div.card", null,
+        table(["Fault", "Outcome", "What happens"], faults.map((one) => [
+            h("b", null, one.title), pill(...OUTCOMES[one.outcome]),
+            [one.text, one.remedy !== null && h("p.soft", null, one.remedy)]]))));
 }
 
 /** @param {{monitors: Monitor[]}} answer @returns {Child} */
@@ -218,6 +232,7 @@ export function openHost({ name: host = "" }) {
                 section("Instances and what-if", loadButton(forecast, "Refresh"), isOutdated(now)
                     ? nothing("The host's state has changed. Refresh to list its instances again.")
                     : fed(forecast, (answer) => drawForecast(answer, now, summary))),
+            drawFaults(now),
             Boolean(health.data?.devices.length) &&
                 section("Fence devices", null, fed(health, drawDevices)),
             section("Monitors", null, fed(monitors, drawMonitors)),

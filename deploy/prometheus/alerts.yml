@@ -71,7 +71,8 @@ groups:
         annotations:
           summary: Host {{ $labels.host }} has been waiting for its recovery for 15 minutes
           description: >-
-            Its instances may be down. masakari-status hosts shows what the host waits for.
+            Its instances may be down, unless it is only isolated. masakari-status hosts shows what
+            the host waits for.
           runbook_url: >-
             {{ or $externalLabels.masakari_docs "docs" }}/operate/runbooks.md
       - alert: MasakariHostOutOfService

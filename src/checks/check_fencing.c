@@ -10,6 +10,7 @@
 #include "cluster/crm_mon.h"
 #include "cluster/pacemaker_command.h"
 #include "cluster/watchdog_setup.h"
+#include "fence/blocklist.h"
 #include "fence/fence_agent.h"
 #include "fence/fence_survey.h"
 #include "checks/checks.h"
@@ -144,11 +145,15 @@ warn_of_lone_bmcs(MskCheck *self, const MskNames *hosts)
     if (hosts->n > 0) {
         msk_found(self->findings, MSK_AS(MSK_FOUND_LONE_BMC),
                   has_no_cluster(&self->run->facts)
-                      ? "add a switched outlet as a second fencing level"
-                      : "add a watchdog or a switched outlet as a second fencing level",
+                      ? "add a switched outlet as a second fencing level, or Ceph's blocklist with "
+                        "[fencing] accept_blocklist and the storage heartbeat"
+                      : "add a watchdog or a switched outlet as a second fencing level, or Ceph's "
+                        "blocklist with [fencing] accept_blocklist",
                   "the only fence device of %s is the host's own BMC: when the host loses its "
-                  "power, the BMC does too, and the evacuation waits for an operator",
-                  msk_names_text(hosts));
+                  "power, the BMC does too, and the evacuation waits for an operator%s",
+                  msk_names_text(hosts),
+                  self->run->mode > MSK_BY_DOCTOR ? ", unless the engine may use Ceph's blocklist"
+                                                  : "");
     }
 }
 
@@ -514,6 +519,43 @@ report_unfenced(MskCheck *self, const MskHost *host)
               "no device for " MSK_HOST ": %s", site->no_fence_device_risk);
 }
 
+static bool
+has_only_blocklist(const MskFencePlan *plan)
+{
+    for (unsigned i = 0; plan != NULL && i < plan->devices->len; i++) {
+        if (!g_str_equal(((const MskFenceDevice *) plan->devices->pdata[i])->agent,
+                         MSK_BLOCKLIST_AGENT)) {
+            return false;
+        }
+    }
+    return plan != NULL;
+}
+
+/* Other findings say why a blocklist that is accepted would not be used. */
+static void
+judge_lone_blocklist(MskCheck *self, const MskHost *host)
+{
+    if (!self->run->engine->accepts_blocklist) {
+        msk_found(self->findings,
+                  MSK_AS(MSK_FOUND_HOST_NOT_FENCEABLE, .host = host, .wait = MSK_NEVER_STORED),
+                  "give each host a device that powers it off, or set [fencing] accept_blocklist",
+                  "the only device of " MSK_HOST " is Ceph's blocklist, which is not accepted as "
+                  "proof: %s",
+                  self->run->site->no_fence_device_risk);
+    }
+}
+
+/* Pacemaker's monitors and older ones may report the host without having checked in. */
+static bool
+is_blocked_without_power(const MskCheckRun *run, const MskHostDevices *one, bool is_in_pacemaker)
+{
+    MskHostSetup setup = msk_host_setup(run, one);
+
+    setup.is_watched |= is_in_pacemaker || setup.may_have_older_monitors;
+    setup.pacemaker = MSK_STOPS_NOTHING; /* it has only the BMC, or nothing */
+    return msk_forecast_fault(&setup, MSK_FAULT_CORDS) == MSK_AFTER_BLOCKED;
+}
+
 void
 msk_check_fencing_coverage(MskCheck *self, const GPtrArray *devices)
 {
@@ -536,10 +578,15 @@ msk_check_fencing_coverage(MskCheck *self, const GPtrArray *devices)
         } else if (one->plan == NULL) {
             msk_names_add_name(coverage == FENCED ? &in_pacemaker : &unknown, one->host->name);
         }
-        /* Host monitors say that Pacemaker has a device, but not of which kind. */
-        if (fencing.has_device
+        /* Host monitors of 0.6.0 say that Pacemaker has a device, but not of which kind. */
+        bool has_lone_bmc =
+            fencing.has_device
                 ? fencing.has_only_bmc
-                : one->plan != NULL && (coverage != FENCED || self->run->mode != MSK_BY_ENGINE)) {
+                : one->plan != NULL && (coverage != FENCED || self->run->mode != MSK_BY_ENGINE);
+
+        if (has_only_blocklist(one->plan) && coverage != FENCED) {
+            judge_lone_blocklist(self, one->host);
+        } else if (has_lone_bmc && !is_blocked_without_power(self->run, one, fencing.has_device)) {
             msk_names_add_name(&lone_bmcs, one->host->name);
         }
     }

@@ -24,9 +24,11 @@ msk_watch_read(MskStore *store, const MskConfig *config, const MskFacts *facts, 
     g_auto(MskSenders) senders = {0};
     MskWallTime first_posted = {0};
     g_autoptr(GHashTable) reports = NULL;
+    g_autoptr(GHashTable) heartbeats = NULL;
 
     if (msk_store_senders(store, &senders, error) != MSK_STORE_DONE ||
         msk_store_first_posted(store, &first_posted, error) != MSK_STORE_DONE ||
+        msk_store_heartbeat_states(store, &heartbeats, error) != MSK_STORE_DONE ||
         msk_store_storage_reports(store, false, &reports, error) != MSK_STORE_DONE) {
         return NULL;
     }
@@ -36,8 +38,12 @@ msk_watch_read(MskStore *store, const MskConfig *config, const MskFacts *facts, 
         .storage_reports = reports,
     };
 
-    return msk_watch_new(&senders, facts, &older,
-                         msk_config_int(config, "host_failure", "absence_wait") * G_USEC_PER_SEC);
+    MskWatch *watch =
+        msk_watch_new(&senders, facts, &older,
+                      msk_config_int(config, "host_failure", "absence_wait") * G_USEC_PER_SEC);
+
+    msk_watch_add_heartbeats(watch, heartbeats);
+    return watch;
 }
 
 /* ---- the API ----------------------------------------------------------------------------- */
@@ -505,29 +511,33 @@ tell_frozen(const MskCheck *self, const MskHostWatch *host)
                                "its check-ins"
                              : "set [host_failure] fence_silent_hosts = true, or run host monitors "
                                "in a cluster",
-                  "a host that freezes or loses its network stays down until an operator powers it "
-                  "off, as no host monitor watches " MSK_HOST);
+                  "a host that freezes or loses all its networks stays down until an operator "
+                  "powers it off, as no host monitor watches " MSK_HOST);
     }
 }
 
 /* The operator counts on these levels, but only a monitor's notification lets the engine use them.
- */
+ * For the blocklist, a storage heartbeat does too; one that is broken has a finding of its own. */
 static void
-tell_skipped_levels(const MskCheck *self, const MskHostDevices *one)
+tell_skipped_levels(const MskCheck *self, const MskHostDevices *one, const MskHostWatch *host)
 {
     for (unsigned i = 0; one->plan != NULL && i < one->plan->devices->len; i++) {
         const MskFenceDevice *device = g_ptr_array_index(one->plan->devices, i);
+        bool is_blocklist = g_str_equal(device->agent, MSK_BLOCKLIST_AGENT);
 
         if (msk_fence_device_is_unverifiable(device) ||
-            (self->run->engine->accepts_blocklist &&
-             g_str_equal(device->agent, MSK_BLOCKLIST_AGENT))) {
+            (is_blocklist && self->run->engine->accepts_blocklist &&
+             host->heartbeat == MSK_HEARTBEAT_STATE_NONE)) {
             g_autofree char *object =
                 g_strdup_printf("%s of level %u", device->agent, device->level);
 
             msk_found(self->findings,
                       MSK_AS(MSK_FOUND_LEVEL_SKIPPED, .host = one->host, .object = object),
-                      "run host monitors in a cluster, or replace that device with one that "
-                      "reports the power, such as a switched outlet",
+                      is_blocklist
+                          ? "set [storage] storage_heartbeat in the instance monitors, or run host "
+                            "monitors in a cluster"
+                          : "run host monitors in a cluster, or replace that device with one that "
+                            "reports the power, such as a switched outlet",
                       "fencing level %u would be skipped: %s cannot be verified, and no host "
                       "monitor watches " MSK_HOST,
                       device->level, device->agent);
@@ -587,6 +597,7 @@ msk_check_watchers(MskCheck *self)
     const MskFacts *facts = &self->run->facts;
     g_autoptr(GPtrArray) unwatched = g_ptr_array_new();
     g_auto(MskNames) by_device = {0};
+    g_auto(MskNames) by_blocklist = {0};
     g_auto(MskNames) unchecked = {0};
     g_auto(MskNames) older = {0};
     unsigned n_by_cluster = 0;
@@ -601,12 +612,13 @@ msk_check_watchers(MskCheck *self)
         MskHostDevices *one = g_ptr_array_index(facts->devices, i);
         const MskHostWatch *host = msk_watch_find(facts->watch, one->host->uuid);
         Sight sight = sight_of(self->run, one->plan);
+        const MskHostSetup setup = msk_host_setup(self->run, one);
 
         if (host->is_out || msk_host_is_rebooting(host)) {
             continue;
         }
         if (!host->is_watched && !host->may_have_older_monitors) {
-            tell_skipped_levels(self, one);
+            tell_skipped_levels(self, one, host);
         }
         if (host->is_watched) {
             n_by_cluster++;
@@ -615,6 +627,8 @@ msk_check_watchers(MskCheck *self)
             tell_frozen(self, host);
         } else if (host->may_have_older_monitors) {
             msk_names_add_name(&older, one->host->name);
+        } else if (msk_forecast_fault(&setup, MSK_FAULT_FREEZE) == MSK_AFTER_BLOCKED) {
+            msk_names_add_name(&by_blocklist, one->host->name);
         } else if (sight == NOT_CHECKED_YET) {
             msk_names_add_name(&unchecked, one->host->name);
         } else {
@@ -622,7 +636,8 @@ msk_check_watchers(MskCheck *self)
         }
     }
     if (facts->devices->len > 0) {
-        tell_unwatched(self, unwatched, unwatched->len > 0 && by_device.n + unchecked.n == 0);
+        tell_unwatched(self, unwatched,
+                       unwatched->len > 0 && by_device.n + by_blocklist.n + unchecked.n == 0);
     }
     if (n_by_cluster > 0) {
         msk_found_ok(self->findings, SUBJECT, "host monitors watch %u of %u hosts", n_by_cluster,
@@ -636,6 +651,12 @@ msk_check_watchers(MskCheck *self)
                          ? ""
                          : "; a power cut is recovered, but a frozen host only with [host_failure] "
                            "fence_silent_hosts");
+    }
+    if (by_blocklist.n > 0) {
+        msk_found_ok(self->findings, SUBJECT,
+                     "the engine watches %s through storage heartbeats, and would use Ceph's "
+                     "blocklist",
+                     msk_names_text(&by_blocklist));
     }
     if (unchecked.n > 0) {
         self->facts.has_unverified_hosts = true;

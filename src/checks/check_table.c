@@ -130,6 +130,8 @@ static const MskCheckType types[MSK_N_CHECKS] = {
                            .needs = NEEDS(API) | NEEDS(QUORUM), .period = EACH_ROUND},
     [MSK_CHECK_WATCHERS] = {"watchers", "monitors", msk_check_watchers, BOTH,
                             .needs = NEEDS(FENCING), .period = EACH_ROUND},
+    [MSK_CHECK_FAULTS] = {"faults", "fencing", msk_check_faults, MSK_BY_ENGINE,
+                          .needs = NEEDS(FENCING), .period = EACH_ROUND},
     [MSK_CHECK_HEARTBEAT_WRITES] = {"heartbeat_writes", "storage heartbeat",
                                     msk_check_heartbeat_writes, BOTH, .needs = NEEDS(DATABASE),
                                     .period = EACH_40_S},

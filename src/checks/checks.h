@@ -19,8 +19,10 @@
 #include "cluster/cluster_state.h"
 #include "compute/cloud_records.h"
 #include "compute/server.h"
+#include "engine/plan/fault_forecast.h"
 #include "engine/plan/survey.h"
 #include "engine/settings/engine_settings.h"
+#include "fence/fence_survey.h"
 #include "openstack/nova_link.h"
 #include "store/records/host_states.h"
 
@@ -59,6 +61,7 @@ typedef enum {
     MSK_CHECK_MONITORS,
     MSK_CHECK_FENCING,
     MSK_CHECK_WATCHERS,
+    MSK_CHECK_FAULTS,
     MSK_CHECK_HEARTBEAT_WRITES,
     MSK_CHECK_HEARTBEAT_READS,
     MSK_CHECK_FORECAST, /* the last, as it reads the findings of all others */
@@ -286,6 +289,7 @@ void msk_check_placement(MskCheck *self);
 void msk_check_cluster(MskCheck *self);
 void msk_check_cluster_fencing(MskCheck *self);
 void msk_check_fencing(MskCheck *self);
+void msk_check_faults(MskCheck *self);
 void msk_check_heartbeat_writes(MskCheck *self);
 void msk_check_heartbeat_reads(MskCheck *self);
 void msk_check_libvirt(MskCheck *self);
@@ -298,6 +302,9 @@ void msk_check_clock(MskCheck *self);
 /** msk_check_fencing_coverage: the part of msk_check_fencing() about hosts without a device of the
  *  engine's. @devices: (element-type MskHostDevices) */
 void msk_check_fencing_coverage(MskCheck *self, const GPtrArray *devices);
+
+/** msk_host_setup: @run: has the engine's settings. */
+MskHostSetup msk_host_setup(const MskCheckRun *run, const MskHostDevices *devices);
 
 /** msk_check_certificate: one with its key, if the file exists. @users: the programs that read it.
  */

@@ -71,19 +71,37 @@ msk_next_step_text(const MskNextStep *self)
 
 /* ---- whether a command would accept it --------------------------------------------------- */
 
+/* Ceph's blocklist switches no power, and only that device has the key "accepted". */
 static bool
 has_device(const MskStepFacts *facts, bool must_be_verified)
 {
     for (size_t i = 0; i < json_array_size(facts->devices); i++) {
-        const char *state =
-            json_string_value(json_object_get(json_array_get(facts->devices, i), "state"));
+        const json_t *device = json_array_get(facts->devices, i);
+        const char *state = json_string_value(json_object_get(device, "state"));
 
-        if (g_strcmp0(state, "distrusted") != 0 &&
+        if (json_object_get(device, "accepted") == NULL && g_strcmp0(state, "distrusted") != 0 &&
             !(must_be_verified && g_strcmp0(state, "unverified") == 0)) {
             return true;
         }
     }
     return false;
+}
+
+static bool
+may_block(const MskStepFacts *facts)
+{
+    for (size_t i = 0; i < json_array_size(facts->devices); i++) {
+        if (json_is_true(json_object_get(json_array_get(facts->devices, i), "accepted"))) {
+            return !msk_host_is_alive(facts->host) && !facts->host->storage.is_cause;
+        }
+    }
+    return false;
+}
+
+static bool
+can_switch_off(const MskStepFacts *facts)
+{
+    return has_device(facts, facts->host->evidence.is_unreported) && !facts->is_device_silent;
 }
 
 static bool
@@ -109,8 +127,8 @@ is_accepted(const MskStepFacts *facts, MskRemedyKind kind)
         return msk_check_confirmable(host, NULL);
     case MSK_DO_FENCE:
         return msk_check_fenceable(host, NULL) &&
-               has_device(facts, host->evidence.is_unreported || msk_host_has_old_guests(host)) &&
-               !facts->is_device_silent;
+               (has_device(facts, host->evidence.is_unreported || msk_host_has_old_guests(host)) ||
+                may_block(facts));
     case MSK_DO_RELEASE:
         return msk_check_release(host, NULL);
     case MSK_DO_RETRY:
@@ -196,6 +214,15 @@ say_consequences(GString *text, const MskStepFacts *facts, MskRemedyKind kind)
 {
     const char *name = facts->host->host->name;
 
+    if (kind == MSK_DO_FENCE && !can_switch_off(facts) && may_block(facts)) {
+        g_string_printf(text,
+                        "Unless a fence device cuts its power, the engine puts %s on Ceph's "
+                        "blocklist, and evacuates the instances that have all their disks there.",
+                        name);
+        say_of(text, facts->instances, "will lose all access to Ceph, if still running");
+        say_of(text, facts->without_room, "will stay down, as no other host has room");
+        return true;
+    }
     switch (kind) {
     case MSK_DO_CONFIRM_OFF:
         g_string_printf(text, "The engine evacuates %s on your word.", name);
@@ -400,10 +427,15 @@ offer_for_spared_host(const Offer *self)
         offer(self, RECOMMENDED, MSK_DO_BEGIN_MAINTENANCE,
               "If that takes longer, and the host must keep its power.");
     }
-    offer(self, self->wait.kind == MSK_WAIT_ISOLATED ? RECOMMENDED : ALTERNATIVE, MSK_DO_FENCE,
-          self->wait.kind == MSK_WAIT_ISOLATED
-              ? "Only if its instances do not answer, or cannot wait for the repair."
-              : "If it does not boot.");
+    if (!can_switch_off(self->facts) && !may_block(self->facts)) {
+        offer(self, ALTERNATIVE, MSK_DO_FENCE,
+              "This works only when its fence device answers again.");
+    } else if (self->wait.kind == MSK_WAIT_ISOLATED) {
+        offer(self, RECOMMENDED, MSK_DO_FENCE,
+              "Only if its instances do not answer, or cannot wait for the repair.");
+    } else {
+        offer(self, ALTERNATIVE, MSK_DO_FENCE, "If it does not boot.");
+    }
 }
 
 /* A device that works gives proof, so the operator's word is the last resort. */
@@ -412,7 +444,9 @@ offer_proof(const Offer *self)
 {
     bool has_power = msk_host_had_power(self->host) && !self->facts->is_device_silent;
     bool can_fence =
-        self->advice->remedy.kind == MSK_DO_FENCE && is_accepted(self->facts, MSK_DO_FENCE);
+        is_accepted(self->facts, MSK_DO_FENCE) &&
+        (can_switch_off(self->facts) ? self->advice->remedy.kind == MSK_DO_FENCE
+                                     : may_block(self->facts) && self->advice->instances_wait);
 
     if (self->facts->is_power_off_refused) {
         add_work_by_hand(self->steps, "Let the fence device power the host off",
@@ -427,6 +461,11 @@ offer_proof(const Offer *self)
                          "connection instead of fencing it; nothing is restarted then.");
         offer(self, msk_waits_at(self->host, MSK_WAIT_GAIN) ? ALTERNATIVE : RECOMMENDED,
               MSK_DO_FENCE, "If its instances do not answer, and you cannot repair that soon.");
+        if (!can_switch_off(self->facts)) {
+            offer(self, ALTERNATIVE, MSK_DO_CONFIRM_OFF,
+                  "Only when you know that the host has no power. This also evacuates the "
+                  "instances with disks outside Ceph.");
+        }
     } else if (is_accepted(self->facts, MSK_DO_CONFIRM_OFF)) {
         if (self->advice->instances_wait) {
             add_work_by_hand(

@@ -69,6 +69,10 @@ static const Case cases[] = {
     {"half-upgraded", 3, "h3 new; h3 reports", ""},
     {"kind-never-deployed", 3, "*/instance none", ""},
     {"devices-need-no-cluster", 3, "*/host none; * device", ""},
+    {"blocklist-needs-a-cluster", 2, "*/host none; * bmc blocklist; site accepts",
+     "fencing_level_skipped@h1 fencing_level_skipped@h2"},
+    {"or-a-storage-heartbeat", 2, "*/host none; * bmc blocklist heartbeat; site accepts", ""},
+    {"blocklist-alone", 2, "*/host none; * blocklist heartbeat; site accepts", ""},
     {"unverified-device", 3, "*/host none; * device; h2 unverified", ""},
     {"device-never-checked", 3, "*/host none; * device; h2 unverified; site no-device-checks",
      "host_unwatched@h2!failure_unseen"},
@@ -146,6 +150,26 @@ static const Wording wordings[] = {
      MSK_FOUND_FREEZE_UNRECOVERED,
      "start a monitor",
      MSK_NEVER_STORED},
+    {{"lone-bmc", 2, "* no-pacemaker-device bmc blocklist", NULL},
+     MSK_FOUND_LONE_BMC,
+     "accept_blocklist",
+     MSK_NEVER_STORED},
+    {{"blocklist-in-a-cluster", 2, "* no-pacemaker-device bmc blocklist; site accepts", NULL},
+     MSK_FOUND_LONE_BMC,
+     NULL,
+     0},
+    {{"blocklist-without-a-cluster", 2, "*/host none; * bmc blocklist; site accepts", NULL},
+     MSK_FOUND_LONE_BMC,
+     "storage heartbeat",
+     MSK_NEVER_STORED},
+    {{"blocklist-with-heartbeats", 2, "*/host none; * bmc blocklist heartbeat; site accepts", NULL},
+     MSK_FOUND_LONE_BMC,
+     NULL,
+     0},
+    {{"blocklist-is-no-bmc", 2, "* no-pacemaker-device blocklist", NULL},
+     MSK_FOUND_HOST_NOT_FENCEABLE,
+     "not accepted",
+     MSK_NEVER_STORED},
     {{"unwatched-with-a-device", 2, "*/host none; * device; h1 shared", NULL},
      MSK_FOUND_HOST_UNWATCHED,
      "repair its fence device",
@@ -164,6 +188,7 @@ typedef struct {
     MskSegment segment;
     MskSenders senders;
     MskOlderMonitors older;
+    GHashTable *heartbeats;
     MskHostOverview overview;
     MskEngineSettings engine;
     MskSiteKind site;
@@ -254,6 +279,7 @@ world_init(World *self, unsigned n_hosts)
     self->segment = (MskSegment){.name = segment_name, .enabled = true};
     self->senders = (MskSenders){AGO(0), 0, g_ptr_array_new_with_free_func(free_sender)};
     self->older.storage_reports = g_hash_table_new(g_str_hash, g_str_equal);
+    self->heartbeats = g_hash_table_new(g_str_hash, g_str_equal);
     self->overview = (MskHostOverview){.now = AGO(0),
                                        .wall = {NOW},
                                        .troubled = g_ptr_array_new_with_free_func(free_record),
@@ -294,6 +320,7 @@ world_clear(World *self)
     MskFacts *facts = &self->run.facts;
 
     msk_watch_free(facts->watch);
+    g_hash_table_unref(self->heartbeats);
     g_hash_table_unref(facts->troubled);
     g_hash_table_unref(self->older.storage_reports);
     g_ptr_array_unref(self->overview.troubled);
@@ -393,13 +420,15 @@ change_views(World *self, unsigned index, const char *word)
 static void
 change_devices(MskHostDevices *one, const char *word)
 {
-    if (IS("device")) {
+    if (IS("device") || IS("bmc") || IS("blocklist")) {
         MskFenceDevice *device = msk_fence_device_new();
 
         one->plan = one->plan != NULL ? one->plan : msk_fence_plan_new();
-        device->agent = g_strdup("fence_apc");
+        device->agent = g_strdup(IS("device") ? "fence_apc"
+                                 : IS("bmc")  ? "fence_ipmilan"
+                                              : "fence_ceph_blocklist");
         device->level = one->plan->devices->len + 1;
-        device->trust = MSK_DEVICE_VERIFIED;
+        device->trust = IS("blocklist") ? MSK_DEVICE_UNVERIFIED : MSK_DEVICE_VERIFIED;
         g_ptr_array_add(one->plan->devices, device);
         return;
     }
@@ -451,6 +480,9 @@ change_host(World *self, unsigned index, const char *word, int n)
                           (MskWallTime){IS("due") ? NOW : 0});
     } else if (IS("nova-down")) {
         ((MskComputeService *) facts->services->pdata[index])->up = false;
+    } else if (IS("heartbeat")) {
+        g_hash_table_insert(self->heartbeats, host->uuid,
+                            GUINT_TO_POINTER(MSK_HEARTBEAT_STATE_WORKS));
     } else if (IS("reports")) {
         g_hash_table_add(self->older.storage_reports, host->uuid);
     } else if (IS("new")) {
@@ -476,6 +508,8 @@ change_site(World *self, const char *word)
         self->engine.device_check_us = 0;
     } else if (IS("fences-silent")) {
         self->engine.host.fences_silent_hosts = true;
+    } else if (IS("accepts")) {
+        self->engine.accepts_blocklist = true;
     } else if (IS("declared")) {
         self->older.is_declared = true;
     } else {
@@ -567,6 +601,7 @@ judge(const Case *one, char **ret_found)
         }
     }
     facts->watch = msk_watch_new(&world.senders, facts, &world.older, SECONDS(300));
+    msk_watch_add_heartbeats(facts->watch, world.heartbeats);
     msk_judge_api(facts->watch, results);
     msk_check_monitors(&check);
     msk_judge_devices(&check, facts->devices);

@@ -17,6 +17,8 @@ enum {
     CANCELLED = 1 << 7,
     MAINTENANCE = 1 << 8,
     OBSERVER = 1 << 9,
+    BLOCKLIST = 1 << 10,
+    UNACCEPTED = 1 << 11,
 };
 
 static GPtrArray *
@@ -28,7 +30,8 @@ steps_of(MskHostState state, const char *gate, unsigned flags)
     g_autofree char *waits_for = g_strdup(gate);
     g_autoptr(GPtrArray) none = g_ptr_array_new();
     g_autoptr(GPtrArray) names = g_ptr_array_new();
-    json_auto_t *devices = json_pack("[{s:s}]", "state", "verified");
+    json_auto_t *devices =
+        (flags & NO_DEVICE) ? json_array() : json_pack("[{s:s}]", "state", "verified");
     const MskRecordTime now = {g_get_real_time()};
     MskHost host = {.name = name, .uuid = name, .failover_segment_id = name};
     MskHostRecord record = {.host = &host,
@@ -40,6 +43,10 @@ steps_of(MskHostState state, const char *gate, unsigned flags)
         .now = now, .pauses = none, .work = none, .of_observer = flags & OBSERVER};
 
     g_ptr_array_add(names, web);
+    if (flags & BLOCKLIST) {
+        json_array_append_new(devices, json_pack("{s:s, s:b}", "state", "unverified", "accepted",
+                                                 !(flags & UNACCEPTED)));
+    }
     record.wish = (MskHostWish){.maintenance = flags & MAINTENANCE,
                                 .is_cancelled = flags & CANCELLED,
                                 .is_released = flags & RELEASED};
@@ -52,9 +59,9 @@ steps_of(MskHostState state, const char *gate, unsigned flags)
     if (flags & NO_ROOM) {
         record.attempts = (MskAttempts){.n_failed = 1, .next = now};
     }
-    return msk_next_steps(&(MskStepFacts){
-        &record, &overview, (flags & NO_DEVICE) ? NULL : devices, flags & SILENT_DEVICE, names,
-        names, (flags & NO_ROOM) ? names : NULL, names, "Delete its queue.", names, NULL, false});
+    return msk_next_steps(&(MskStepFacts){&record, &overview, devices, flags & SILENT_DEVICE, names,
+                                          names, (flags & NO_ROOM) ? names : NULL, names,
+                                          "Delete its queue.", names, NULL, false});
 }
 
 static void
@@ -74,6 +81,16 @@ test_each_state_has_its_steps(void)
          "Check the host and its network;Fence;[Start maintenance]"},
         {MSK_HOST_SUSPECT, HAS_POWER | SILENT_DEVICE, "fencing",
          "Make sure that the host is off;Confirm off;[Start maintenance]"},
+        {MSK_HOST_FENCING, SILENT_DEVICE | BLOCKLIST, "fencing",
+         "Check the host and its network;Fence;[Confirm off][Start maintenance]"},
+        {MSK_HOST_FENCING, SILENT_DEVICE | BLOCKLIST | UNACCEPTED, "fencing",
+         "Make sure that the host is off;Confirm off;[Start maintenance]"},
+        {MSK_HOST_SUSPECT, 0, "isolated", "Repair the management network;Fence;"},
+        {MSK_HOST_SUSPECT, SILENT_DEVICE, "isolated", "Repair the management network;[Fence]"},
+        {MSK_HOST_SUSPECT, NO_DEVICE | BLOCKLIST, "isolated",
+         "Repair the management network;Fence;"},
+        {MSK_HOST_SUSPECT, NO_DEVICE | BLOCKLIST | UNACCEPTED, "isolated",
+         "Repair the management network;"},
         {MSK_HOST_SUSPECT, HAS_POWER, "gain",
          "Check the host and its network;[Fence][Start maintenance]"},
         {MSK_HOST_SUSPECT, 0, "storm", "Check the network;[Pause recovery][Release]"},
@@ -85,6 +102,7 @@ test_each_state_has_its_steps(void)
         {MSK_HOST_EVACUATING, NO_ROOM | CANCELLED, NULL, "Power on;[Retry now]"},
         {MSK_HOST_DOWN, 0, NULL, "Power on;[Start maintenance]"},
         {MSK_HOST_DOWN, NO_DEVICE, NULL, "Start the host;[Start maintenance]"},
+        {MSK_HOST_DOWN, NO_DEVICE | BLOCKLIST, NULL, "Start the host;[Start maintenance]"},
         {MSK_HOST_DOWN, MAINTENANCE, NULL, "Power on;"},
         {MSK_HOST_RETURNING, ALIVE, NULL, "Return to service;"},
         {MSK_HOST_DEGRADED, ALIVE, NULL, "Start nova-compute;"},

@@ -133,6 +133,7 @@ add_own_monitors(MskWatch *self)
         }
         host->is_heard |= msk_sender_checks_in(sender);
         host->has_instance_monitor |= sender->check_in->kind == MSK_SENDER_INSTANCE_MONITOR;
+        host->has_spare_link |= sender->check_in->has_spare_link && msk_sender_checks_in(sender);
     }
     self->n_monitors = senders->len - self->n_of_kind[MSK_SENDER_API];
 }
@@ -276,10 +277,14 @@ add_view(MskWatch *self, const MskSender *sender)
         if (host == NULL) {
             continue;
         }
-        host->is_watched |= reports && !seen->is_own && seen->state == MSK_CLUSTER_MEMBER;
+        bool watches = reports && !seen->is_own && seen->state == MSK_CLUSTER_MEMBER;
+
+        host->is_watched |= watches;
+        host->is_presumed_dead |= watches && !sender->check_in->needs_proof;
         if (is_current != host->are_devices_current ? is_current : seen->devices > host->devices) {
             host->devices = seen->devices;
             host->devices_cause = seen->cause;
+            host->levels = seen->levels;
             host->are_devices_current = is_current;
         }
     }
@@ -352,6 +357,21 @@ msk_watch_new(MskSenders *senders, const MskFacts *facts, const MskOlderMonitors
         }
     }
     return self;
+}
+
+void
+msk_watch_add_heartbeats(MskWatch *self, GHashTable *states)
+{
+    GHashTableIter iter;
+    void *uuid = NULL;
+    void *host = NULL;
+
+    g_hash_table_iter_init(&iter, self->hosts);
+    while (g_hash_table_iter_next(&iter, &uuid, &host)) {
+        unsigned state = GPOINTER_TO_UINT(g_hash_table_lookup(states, uuid));
+
+        ((MskHostWatch *) host)->heartbeat = (MskHeartbeatState) state;
+    }
 }
 
 void

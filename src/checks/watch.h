@@ -11,6 +11,7 @@
  */
 
 #include "config/config.h"
+#include "store/records/heartbeat_states.h"
 #include "store/records/monitors.h"
 #include "store/tables/host.h"
 
@@ -42,6 +43,10 @@ typedef struct {
     MskDevicesState devices;      /* Pacemaker's */
     const char *devices_cause;    /* (nullable) */
     bool are_devices_current;     /* a monitor that is on time has said that */
+    MskFencingLevels levels;      /* of those devices */
+    bool is_presumed_dead;        /* a monitor that watches it needs no proof to report it so */
+    bool has_spare_link;          /* as its own host monitor says */
+    MskHeartbeatState heartbeat;
 } MskHostWatch;
 
 typedef enum {
@@ -78,6 +83,9 @@ MskWatch *msk_watch_new(MskSenders *senders, const MskFacts *facts, const MskOld
                         int64_t absence_wait_us);
 void msk_watch_free(MskWatch *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskWatch, msk_watch_free)
+
+/** msk_watch_add_heartbeats: @states: as of msk_store_heartbeat_states(). */
+void msk_watch_add_heartbeats(MskWatch *self, GHashTable *states);
 
 /** msk_watch_find: @self, @uuid: (nullable) Returns: (nullable) */
 const MskHostWatch *msk_watch_find(const MskWatch *self, const char *uuid);

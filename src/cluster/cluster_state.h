@@ -43,6 +43,7 @@ typedef struct {
     char *note;       /* (nullable) what its monitor wrote for the others */
     MskDevicesState devices; /* what monitor/hosts/device_round.h has found */
     char *devices_cause;     /* (nullable) */
+    MskFencingLevels levels;
 } MskClusterHost;
 
 typedef struct {
@@ -53,6 +54,7 @@ typedef struct {
     bool can_fence;      /* fencing is enabled */
     bool in_maintenance; /* Pacemaker's maintenance mode */
     char *broken_links;  /* (nullable) see corosync_links.h */
+    bool has_spare_link;
     GPtrArray *hosts;    /* of MskClusterHost, owned */
     GHashTable *by_name; /* private */
 } MskClusterState;

@@ -128,19 +128,22 @@ describe(const Link *links, unsigned n_members)
 }
 
 char *
-msk_corosync_broken_links(void)
+msk_corosync_broken_links(bool *ret_has_spare)
 {
     Link links[MAX_LINKS] = {0};
     cmap_handle_t map;
 
+    *ret_has_spare = false;
     if (cmap_initialize(&map) != CS_OK) {
         return NULL;
     }
     for (unsigned i = 0; i < MAX_LINKS; i++) {
         links[i].missed = g_ptr_array_new_with_free_func(g_free);
     }
-    char *text = find_links(map, links) > 1 ? describe(links, add_nodes(map, links)) : NULL;
+    bool has_several = find_links(map, links) > 1;
+    char *text = has_several ? describe(links, add_nodes(map, links)) : NULL;
 
+    *ret_has_spare = has_several && text == NULL;
     for (unsigned i = 0; i < MAX_LINKS; i++) {
         g_ptr_array_unref(links[i].missed);
     }

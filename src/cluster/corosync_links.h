@@ -11,10 +11,13 @@
  * Source: cmap_keys(7), "STATS KEYS".
  */
 
+#include <stdbool.h>
+
 /**
  * msk_corosync_broken_links: Blocks while Corosync does not answer.
+ * @ret_has_spare: (out) whether there are several links, and none is broken.
  *
  * Returns: (transfer full) (nullable) such as "link 1 does not reach h2, h3". NULL if all links
  *   work, if there is only one, or if Corosync cannot tell.
  */
-char *msk_corosync_broken_links(void);
+char *msk_corosync_broken_links(bool *ret_has_spare);

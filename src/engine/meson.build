@@ -37,7 +37,7 @@ engine = static_library('engine',
   'core/instance_notice.c', 'core/should_run.c', 'host/holds.c', 'plan/open_findings.c',
   'host/readiness.c',
   'core/down_count.c', 'libvirt/unreported_crash.c', 'plan/gauges.c', 'plan/lapses.c',
-  'core/answer_log.c', 'plan/stranded_watch.c',
+  'core/answer_log.c', 'plan/fault_forecast.c', 'plan/stranded_watch.c',
   'nova/move_target.c', 'nova/shared_reads.c', 'plan/repack.c', 'plan/room.c', 'plan/steering.c',
   'plan/room_watch.c', 'plan/shared_plan.c', 'plan/survey.c', 'planned/next_step.c',
   'plan/room_search.c', 'plan/room_survey.c', 'planned/room_work.c',
@@ -50,7 +50,7 @@ engine = static_library('engine',
 engine_dep = declare_dependency(link_with: engine, dependencies: engine_dependencies)
 
 foreach name : [
-    'plan/lapses', 'plan/repack', 'plan/room_search', 'plan/steering',
+    'plan/fault_forecast', 'plan/lapses', 'plan/repack', 'plan/room_search', 'plan/steering',
     'core/instance_notice', 'core/should_run', 'core/outage_log',
     'core/engine_metrics', 'core/triage', 'core/versioned_events', 'core/wishes', 'host/gates',
     'host/liveness', 'host/next_step', 'host/readiness', 'host/silence', 'host/storage_step',

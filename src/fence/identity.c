@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "fence/blocklist.h"
 #include "fence/bmc_uuid.h"
 
 /* ---- byte orders ------------------------------------------------------------------------- */
@@ -318,7 +319,8 @@ why_unidentified(const MskHostDevices *self, const MskFenceDevice *device)
 }
 
 static void
-add_devices(json_t *list, const MskHostDevices *self, const GPtrArray *devices)
+add_devices(json_t *list, const MskHostDevices *self, const GPtrArray *devices,
+            bool accepts_blocklist)
 {
     for (unsigned i = 0; i < devices->len; i++) {
         const MskFenceDevice *device = g_ptr_array_index(devices, i);
@@ -336,18 +338,22 @@ add_devices(json_t *list, const MskHostDevices *self, const GPtrArray *devices)
                                  (int) device->level, "state", state, "identified",
                                  device->is_identified, "belongs_to", device->owner, "text", text);
 
-        (void) json_array_append_new(list, item); /* needs only memory */
+        /* These need only memory. */
+        if (g_str_equal(device->agent, MSK_BLOCKLIST_AGENT)) {
+            (void) json_object_set_new(item, "accepted", json_boolean(accepts_blocklist));
+        }
+        (void) json_array_append_new(list, item);
     }
 }
 
 json_t *
-msk_host_devices_json(const MskHostDevices *self)
+msk_host_devices_json(const MskHostDevices *self, bool accepts_blocklist)
 {
     json_t *list = json_array();
 
     if (self->plan != NULL) {
-        add_devices(list, self, self->plan->devices);
-        add_devices(list, self, self->plan->unused);
+        add_devices(list, self, self->plan->devices, accepts_blocklist);
+        add_devices(list, self, self->plan->unused, accepts_blocklist);
     }
     return list;
 }

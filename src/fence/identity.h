@@ -32,4 +32,4 @@ void msk_fence_identify(const GPtrArray *survey);
 
 /** msk_host_devices_json: Returns: (transfer full) for the views, without secrets:
  *  [{"name": s, "level": n, "state": s, "identified": b, "belongs_to": s or null, "text": s}] */
-json_t *msk_host_devices_json(const MskHostDevices *self);
+json_t *msk_host_devices_json(const MskHostDevices *self, bool accepts_blocklist);

@@ -17,6 +17,7 @@ operate_views = files(
   'views/actions.c',
   'views/down_now.c',
   'views/events.c',
+  'views/faults.c',
   'views/findings.c',
   'views/forecast.c',
   'views/health.c',

@@ -40,7 +40,7 @@ OUR_TABLES = ("masakari_c_migrations, masakari_c_claims, masakari_c_engines, mas
               " masakari_c_monitors, masakari_c_checkers, masakari_c_acknowledgements,"
               " masakari_c_findings, masakari_c_tokens, masakari_c_runs,"
               " masakari_c_segment_sources, masakari_c_last_segments, masakari_c_observations,"
-              " masakari_c_system_uuids, masakari_c_host_devices,"
+              " masakari_c_system_uuids, masakari_c_host_devices, masakari_c_fault_forecasts,"
               " masakari_c_advice, masakari_c_announced, masakari_c_start_queue,"
               " masakari_c_forecast, masakari_c_requests, masakari_c_reboots,"
               " masakari_c_device_checks, masakari_c_announcers, masakari_c_messages")

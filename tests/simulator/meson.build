@@ -35,6 +35,12 @@ foreach subject : run_command('ls', scenario_dir, check: true).stdout().split()
     protocol: 'tap', env: test_env, suite: 'full-length', timeout: 900)
 endforeach
 
+fault_scenarios = custom_target(output: 'fault_scenarios.txt', capture: true, env: test_env,
+  command: executable('fault_scenarios', 'fault_scenarios.c', dependencies: engine_dep))
+test('fault-scenarios', scenarios, depends: fault_scenarios,
+  args: ['--tap', '--faults=0', '--file=' + fault_scenarios.full_path()],
+  protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+
 nova_scripts = executable('test-nova-scripts', 'test-nova-scripts.c', '../tools/nova_script.c',
   c_args: '-DSCRIPTS="@0@"'.format(meson.project_source_root() / 'tests/contract/nova/scripts.txt'),
   link_with: simulation, link_args: wrapped, dependencies: engine_dep)

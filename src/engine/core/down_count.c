@@ -115,9 +115,10 @@ add_stranded(MskDownList *self, const MskHostRecord *host, const char *uuid)
 
     if (!msk_host_is_alive(host)) {
         down.kind = MSK_DOWN_HOST_MISSING;
-        down.text = down.condition == MSK_IS_UNREACHABLE
-                        ? "its host is missing but has power, so it may still be running"
-                        : "its host is missing";
+        down.text = down.condition != MSK_IS_UNREACHABLE ? "its host is missing"
+                    : msk_host_is_isolated(host)
+                        ? "its host is isolated, so it is probably still running"
+                        : "its host is missing but has power, so it may still be running";
         add(self, down);
     } else if (msk_host_stalls(host, uuid)) {
         down.kind = MSK_DOWN_NO_STORAGE;

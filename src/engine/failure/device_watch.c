@@ -623,7 +623,7 @@ store_for_views(const MskRecoveryContext *context, const GPtrArray *survey)
         if (before == NULL && one->plan == NULL) {
             continue;
         }
-        json_auto_t *list = msk_host_devices_json(one);
+        json_auto_t *list = msk_host_devices_json(one, context->settings->accepts_blocklist);
         g_autofree char *text = json_dumps(list, JSON_COMPACT | JSON_ENSURE_ASCII);
 
         if (g_strcmp0(text, before) != 0) {

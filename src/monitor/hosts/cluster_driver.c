@@ -404,7 +404,7 @@ on_looked(void *data)
             look->state->waits_for_all = msk_corosync_waits_for_all(self->corosync);
         }
         if (self->corosync != NULL && msk_corosync_is_connected(self->corosync)) {
-            look->state->broken_links = msk_corosync_broken_links();
+            look->state->broken_links = msk_corosync_broken_links(&look->state->has_spare_link);
         }
         look->state->follows_gap = self->has_reconnected;
         self->has_reconnected = false;
@@ -432,7 +432,7 @@ look_at_corosync(Cluster *self)
                                     self->corosync != NULL ? msk_corosync_problem(self->corosync)
                                                            : "Pacemaker is not installed");
     } else {
-        state->broken_links = msk_corosync_broken_links();
+        state->broken_links = msk_corosync_broken_links(&state->has_spare_link);
     }
     note_standing(self, state);
     self->callbacks->state(state, error, self->data);

@@ -26,6 +26,7 @@ typedef struct {
     char *name;
     bool is_queried; /* in this round */
     MskDevicesState state;
+    MskFencingLevels levels;
     char *cause;         /* (nullable) */
     char *addresses;     /* of its devices; an answer counts only while they stay the same */
     int64_t off_mono_us; /* 0 unless a device has said "off", and the host has been up since */
@@ -113,10 +114,13 @@ static void
 check_host(Check *check, Devices *host, const MskCib *cib)
 {
     g_autoptr(MskFencePlan) plan = msk_cib_power_plan(cib, host->name);
+    MskCibFencing fencing = msk_cib_fencing_of(cib, host->name);
     GString *addresses = g_string_new(NULL);
 
-    host->state =
-        msk_cib_fencing_of(cib, host->name).has_device ? MSK_DEVICES_UNCHECKED : MSK_DEVICES_ABSENT;
+    host->state = fencing.has_device ? MSK_DEVICES_UNCHECKED : MSK_DEVICES_ABSENT;
+    host->levels = !fencing.has_device    ? MSK_LEVELS_UNKNOWN
+                   : fencing.has_only_bmc ? MSK_LEVELS_ONLY_BMC
+                                          : MSK_LEVELS_BEYOND_BMC;
     for (unsigned i = 0; i < plan->devices->len; i++) {
         const MskFenceDevice *device = g_ptr_array_index(plan->devices, i);
         g_autofree char *address = msk_fence_device_address(device);
@@ -157,7 +161,8 @@ static bool
 take_result(const MskDeviceRound *self, Devices *found)
 {
     const Devices *before = g_hash_table_lookup(self->known, found->name);
-    bool has_same_devices = before != NULL && g_str_equal(before->addresses, found->addresses);
+    bool has_same_devices = before != NULL && g_str_equal(before->addresses, found->addresses) &&
+                            before->levels == found->levels;
 
     if (has_same_devices && !found->is_queried && found->state == MSK_DEVICES_UNCHECKED &&
         before->state != MSK_DEVICES_ABSENT && before->state != MSK_DEVICES_SHARED) {
@@ -171,7 +176,7 @@ take_result(const MskDeviceRound *self, Devices *found)
         }
     }
     bool differs = before == NULL || before->state != found->state ||
-                   g_strcmp0(before->cause, found->cause) != 0;
+                   before->levels != found->levels || g_strcmp0(before->cause, found->cause) != 0;
 
     if (differs && found->state == MSK_DEVICES_SHARED) {
         log_error("%s, so it proves nothing, and Pacemaker may fence the wrong host; correct its "
@@ -302,6 +307,7 @@ msk_device_round_poll(MskDeviceRound *self, MskClusterState *state, bool is_firs
         } else if (devices != NULL) {
             compare_with_host(self, devices, host);
             host->devices = devices->state;
+            host->levels = devices->levels;
             host->devices_cause = g_strdup(devices->cause);
         }
     }

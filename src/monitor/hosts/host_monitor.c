@@ -650,7 +650,8 @@ list_hosts(const HostMonitor *self, MskCheckIn *check_in)
                                                               .state = word_of(host),
                                                               .is_own = host == own,
                                                               .devices = host->devices,
-                                                              .cause = host->devices_cause});
+                                                              .cause = host->devices_cause,
+                                                              .levels = host->levels});
         }
     }
     if (n_hosts > MSK_MAX_CLUSTER_HOSTS) {
@@ -690,6 +691,8 @@ describe(void *watch, MskCheckIn *check_in)
     }
     check_in->has_cluster = true;
     check_in->is_quorate = self->state->is_quorate;
+    check_in->has_spare_link = self->state->has_spare_link;
+    check_in->needs_proof = self->rules.can_prove && !self->rules.needs_no_proof;
     if (self->state->hosts->len <= MAX_HOSTS_FOR_ALL || self->place < N_LISTING_MONITORS) {
         list_hosts(self, check_in);
     }

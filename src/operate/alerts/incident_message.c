@@ -74,7 +74,14 @@ describe_host(json_t *lines, const MskIncidentHost *host)
 {
     add_line(lines, "", "");
     add_line(lines, "", host->text);
-    if (host->next != NULL) {
+    if (host->prevention != NULL) {
+        g_autofree char *date = msk_date_text((MskWallTime){host->next_at_us});
+        g_autofree char *label =
+            g_strdup_printf("The power-off is due at %s. To prevent it, run: ", date);
+
+        add_line(lines, "", host->next);
+        add_line(lines, label, host->prevention);
+    } else if (host->next != NULL) {
         add_timed_line(lines, host->next, host->next_at_us);
     }
     describe_instances(lines, host);

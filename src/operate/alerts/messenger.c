@@ -39,8 +39,14 @@ struct MskMessenger {
 
 /* Returns: (static) the same through all attempts that fail alike. */
 static const char *
-need_of_host(const MskHostRecord *record)
+need_of_host(const MskIncidentHost *host)
 {
+    const MskHostRecord *record = host->record;
+
+    /* Both are news, whatever was told before. */
+    if (host->prevention != NULL || host->is_isolated) {
+        return host->prevention != NULL ? "power-off" : "isolated";
+    }
     if (!msk_host_state_is_undecided(record->state)) {
         return msk_host_state_name(record->state);
     }
@@ -50,10 +56,14 @@ need_of_host(const MskHostRecord *record)
 static void
 add_needs(json_t *needs, const MskIncidentHost *host)
 {
-    g_autofree char *key = g_strconcat(
-        host->uuid, " ", host->is_current ? need_of_host(host->record) : "instances", NULL);
+    g_autofree char *key =
+        g_strconcat(host->uuid, " ", host->is_current ? need_of_host(host) : "instances", NULL);
+    g_autofree char *hold = g_strconcat(host->uuid, " hold", NULL);
 
     msk_json_put(needs, key, json_true());
+    if (host->prevention != NULL) {
+        msk_json_put(needs, hold, json_true()); /* the pause that prevents it is no news */
+    }
     for (unsigned i = 0; i < host->entries->len; i++) {
         const MskHistoryEntry *entry = g_ptr_array_index(host->entries, i);
 
@@ -69,14 +79,14 @@ choose_message(MskIncidentMemory *memory, const MskIncidentView *incident, int64
 {
     json_auto_t *failures = json_object();
     json_auto_t *needs = json_object();
-    const MskIncidentFacts facts = {.end_s = incident->end_us / G_USEC_PER_SEC,
-                                    .is_harmless = incident->state == MSK_CLOSED &&
-                                                   incident->instances->len ==
-                                                       incident->counts.n[MSK_AFFECTED_NOT_NEEDED],
-                                    .is_counted = incident->counts.hosts_not_counted == 0,
-                                    .is_power_cut = msk_incident_is_power_cut(incident),
-                                    .failures = failures,
-                                    .needs = needs};
+    MskIncidentFacts facts = {.end_s = incident->end_us / G_USEC_PER_SEC,
+                              .is_harmless = incident->state == MSK_CLOSED &&
+                                             incident->instances->len ==
+                                                 incident->counts.n[MSK_AFFECTED_NOT_NEEDED],
+                              .is_counted = incident->counts.hosts_not_counted == 0,
+                              .is_power_cut = msk_incident_is_power_cut(incident),
+                              .failures = failures,
+                              .needs = needs};
 
     for (unsigned i = 0; i < incident->hosts->len; i++) {
         const MskIncidentHost *host = g_ptr_array_index(incident->hosts, i);
@@ -85,6 +95,7 @@ choose_message(MskIncidentMemory *memory, const MskIncidentView *incident, int64
         if (host->failure > MSK_FAILURE_HANG && host->failure != MSK_FAILURE_REBOOT) {
             msk_json_put(failures, host->uuid, json_true());
         }
+        facts.may_be_isolated |= host->may_be_isolated;
         if (host->state == MSK_NEEDS_OPERATOR) {
             add_needs(needs, host);
         }

@@ -2,10 +2,11 @@
 #include "operate/alerts/next_message.h"
 
 enum {
-    GATHER_S = 2,  /* for the other hosts of a rack, and for a state that passes */
-    COUNT_S = 5,   /* the longest wait for the list of a host's instances */
-    RESTART_S = 8, /* an instance that is back by then gets one message */
-    QUIET_S = 60,  /* a failure within this time would continue the incident */
+    GATHER_S = 2,     /* for the other hosts of a rack, and for a state that passes */
+    COUNT_S = 5,      /* the longest wait for the list of a host's instances */
+    HEARTBEAT_S = 20, /* the same for a host's storage heartbeat */
+    RESTART_S = 8,    /* an instance that is back by then gets one message */
+    QUIET_S = 60,     /* a failure within this time would continue the incident */
     GROWTH_S = 120,
 };
 
@@ -79,7 +80,9 @@ choose_while_open(const MskIncidentMemory *memory, const MskIncidentFacts *facts
     bool has_new_need = memory->need_seen_s != 0;
 
     if (memory->last == MSK_NO_MESSAGE || memory->last == MSK_INCIDENT_ENDED) {
-        int64_t wait_s = has_new_host || has_new_need     ? (facts->is_counted ? GATHER_S : COUNT_S)
+        int64_t wait_s = facts->may_be_isolated && !has_new_need && memory->last == MSK_NO_MESSAGE
+                             ? HEARTBEAT_S
+                         : has_new_host || has_new_need   ? (facts->is_counted ? GATHER_S : COUNT_S)
                          : memory->last == MSK_NO_MESSAGE ? RESTART_S
                                                           : QUIET_S;
 

@@ -24,12 +24,13 @@ typedef enum {
 
 /* What an incident is now. */
 typedef struct {
-    int64_t end_s;     /* 0 while anything waits */
-    bool is_harmless;  /* it has ended, nothing was down, and nothing is left to do */
-    bool is_counted;   /* the instances of all its hosts are known */
-    bool is_power_cut; /* several hosts have booted, and more may follow */
-    json_t *failures;  /* an object with a key for each host that has failed as a whole */
-    json_t *needs;     /* the same for each thing that an operator has to do */
+    int64_t end_s;        /* 0 while anything waits */
+    bool is_harmless;     /* it has ended, nothing was down, and nothing is left to do */
+    bool is_counted;      /* the instances of all its hosts are known */
+    bool is_power_cut;    /* several hosts have booted, and more may follow */
+    bool may_be_isolated; /* in a moment it is known whether a host has failed at all */
+    json_t *failures;     /* an object with a key for each host that has failed as a whole */
+    json_t *needs;        /* the same for each thing that an operator has to do */
 } MskIncidentFacts;
 
 /* What is remembered of an incident. Times are seconds since the epoch. */

@@ -14,7 +14,7 @@ typedef struct {
     /* "SECOND:STATE". A small letter is a failed host, and a capital one a need. "?" is not
      * counted,
      * "." has ended, "-" is harmless, "!" a power cut, and with "~" an instance crashes and is back
-     * every 4 s. */
+     * every 4 s. With "%" a storage heartbeat is being read. */
     const char *states;
     const char *messages;
 } Case;
@@ -22,6 +22,9 @@ typedef struct {
 static const Case cases[] = {
     {"recovered", "0:a 40:a.", "began@2 ended@42"},
     {"nova-does-not-answer", "0:a?", "began@5"},
+    {"isolated", "0:a% 5:aA 600:a.-", "began@5 ended@602"},
+    {"frozen", "0:a% 7:a 40:a.", "began@7 ended@42"},
+    {"a-heartbeat-that-never-tells", "0:a%", "began@20"},
     {"dead-bmc", "0:a 30:aA 300:a 320:a.", "began@2 needs@32 ended@322"},
     {"needs-at-once", "0:aA 50:a.", "began@2 ended@52"},
     {"a-need-that-passes", "0:a 30:aA 31:a 40:a.", "began@2 ended@42"},
@@ -51,6 +54,7 @@ step(json_t **stored, const char *state, int64_t since_s, int64_t now_s)
                               .is_harmless = strchr(state, '-') != NULL,
                               .is_counted = strchr(state, '?') == NULL,
                               .is_power_cut = strchr(state, '!') != NULL,
+                              .may_be_isolated = strchr(state, '%') != NULL,
                               .failures = failures,
                               .needs = needs};
 

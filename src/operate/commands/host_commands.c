@@ -94,15 +94,30 @@ say_power(MskOperation *op, const MskOperator *who, const MskHost *host)
 }
 
 static bool
+may_be_blocked(const MskOperator *who, const MskHostRecord *status)
+{
+    /* Only the engines may be able to read the devices. */
+    g_autoptr(MskFenceDevice) blocklist = msk_host_blocklist(who->context, status->host, NULL);
+
+    return blocklist != NULL && who->context->settings->accepts_blocklist &&
+           !status->storage.is_cause;
+}
+
+static bool
 fence_missing(MskOperation *op, const MskOperator *who, const MskHostRecord *status, GError **error)
 {
     bool has_answered = say_power(op, who, status->host);
+    bool may_block = !has_answered && may_be_blocked(who, status);
     g_autofree char *confirm = msk_remedy_line(MSK_DO_CONFIRM_OFF, status->host->name);
 
     if (msk_operation_warn(op,
                            "Fencing cuts the power of %s, and ends the instances that still run "
-                           "there. Their evacuation loses the data on local disks.%s",
+                           "there. Their evacuation loses the data on local disks.%s%s",
                            status->host->name,
+                           may_block ? " If no fence device can do that, the host is put on Ceph's "
+                                       "blocklist instead: its instances lose all access to Ceph, "
+                                       "and those that have all their disks there are evacuated."
+                                     : "",
                            who->is_forced ? " With --force, a device that belongs to another host "
                                             "powers that host off, and these instances run twice."
                                           : "")) {
@@ -115,6 +130,12 @@ fence_missing(MskOperation *op, const MskOperator *who, const MskHostRecord *sta
         msk_operation_say(op,
                           "Host %s will be powered off and evacuated, unless it comes back first.",
                           status->host->name);
+    } else if (may_block) {
+        msk_operation_say(op,
+                          "Host %s will be put on Ceph's blocklist and evacuated, unless a fence "
+                          "device powers it off or it comes back first. Instances with other disks "
+                          "wait until you have powered it off and run: %s",
+                          status->host->name, confirm);
     } else {
         msk_operation_say(op,
                           "The engine will try to power host %s off, and evacuates it only if that "

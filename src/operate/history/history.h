@@ -109,6 +109,7 @@ struct MskHistoryEntry {
     bool follows_no_move; /* so only their own records say that instances are still down */
     bool is_cancelled;
     bool is_host_missing;
+    bool is_host_isolated;
     bool is_on_maintenance;
     bool may_be_planned; /* its host went missing during its maintenance */
     bool is_listed;      /* the instances of its failed host are among the outages */

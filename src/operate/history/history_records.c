@@ -58,6 +58,7 @@ note_host_record(MskHistoryBuilder *self, const MskHostRecord *record, GHashTabl
     }
     if (entry != NULL) {
         entry->is_host_missing = !msk_host_is_alive(record);
+        entry->is_host_isolated = msk_host_is_isolated(record);
         entry->is_on_maintenance = record->wish.maintenance;
         entry->may_be_planned = record->wish.maintenance &&
                                 !msk_host_state_is_failed(record->state) && entry->events->len == 0;

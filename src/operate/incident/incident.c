@@ -23,6 +23,7 @@ free_host(void *data)
     g_free(self->text);
     g_free(self->details);
     g_free(self->advice);
+    g_free(self->prevention);
     g_free(self);
 }
 
@@ -376,6 +377,7 @@ sum_up(MskIncidentView *self, MskIncidentSources *sources, GError **error)
         self->state = MIN(self->state, host->state);
         self->counts.hosts_not_counted += host->counts.hosts_not_counted;
         self->counts.hosts_with_power += host->counts.hosts_with_power;
+        self->counts.hosts_spared += host->counts.hosts_spared;
         self->counts.estimated += host->counts.estimated;
     }
     g_ptr_array_sort(self->hosts, compare_hosts);

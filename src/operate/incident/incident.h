@@ -51,6 +51,7 @@ typedef struct {
     unsigned n[MSK_N_AFFECTED_STATES];
     unsigned hosts_not_counted;
     unsigned hosts_with_power; /* of those */
+    unsigned hosts_spared;     /* of those, the isolated ones that are not to be evacuated */
     unsigned estimated;        /* the instances on those */
     unsigned will_lose_disk;
     unsigned lost_disk;
@@ -59,7 +60,7 @@ typedef struct {
 
 typedef struct {
     const char
-        *source;     /* (static) "heartbeat", "check_in", "cluster", "device", "proof", "storage" */
+        *source;     /* (static) such as "heartbeat" or "device"; the OpenAPI description has all */
     char *name;      /* (nullable) of a device */
     char *text;      /* a sentence without its full stop, which its age can follow */
     int64_t time_us; /* or 0 */
@@ -86,10 +87,13 @@ typedef struct {
     bool is_current; /* its record is about this failure, and not about a later one */
     MskIncidentState state;
     MskDeviceWord power;
+    bool is_isolated;
+    bool may_be_isolated; /* its storage heartbeat is about to tell */
 
     char *text;
     const char *next;     /* (static) (nullable) what the engine will do */
     int64_t next_at_us;   /* or 0 */
+    char *prevention;     /* (nullable) the command that prevents a power-off at that time */
     char *details;        /* (nullable) gates, options, the output of agents */
     char *advice;         /* (nullable) with its command line */
     int64_t forecast_us;  /* or 0 */

@@ -121,7 +121,9 @@ add_devices(MskIncidentHost *self, const MskIncidentHostFacts *facts)
         const char *name = json_string_value(json_object_get(device, "name"));
         const char *state = json_string_value(json_object_get(device, "state"));
 
-        if (!g_ptr_array_find_with_equal_func(facts->answers, name, is_of_device, NULL)) {
+        /* Ceph's blocklist, which alone has that key, is never asked for the power. */
+        if (json_object_get(device, "accepted") == NULL &&
+            !g_ptr_array_find_with_equal_func(facts->answers, name, is_of_device, NULL)) {
             MskIncidentEvidence *one =
                 add(self, "device",
                     g_strcmp0(state, "distrusted") == 0
@@ -170,6 +172,10 @@ msk_incident_host_read_evidence(MskIncidentHost *self, const MskIncidentHostFact
     }
     add_heartbeat(self);
     add_contact(self, &contact);
+    if (self->is_isolated && record->evidence.isolated_at.us != 0) {
+        add(self, "storage_heartbeat", "Its storage heartbeat was found to be advancing",
+            record->evidence.isolated_at);
+    }
     if (!msk_host_is_alive(record)) {
         add_devices(self, facts);
         add_proof(self);

@@ -19,6 +19,8 @@ typedef struct {
     const char *text; /* (nullable) */
     MskWallTime at;
     bool needs_operator;
+    MskRemedyKind prevention; /* of a power-off at that time */
+    bool reads_heartbeat;
 } Outlook;
 
 /* ---- what the engine will do ------------------------------------------------------------- */
@@ -102,7 +104,8 @@ look_ahead(const MskIncidentHost *self, const MskIncidentHostFacts *facts,
         return (Outlook){.text = "The engine is evacuating its instances in their start order."};
     }
     if (wait.kind != MSK_WAIT_NONE) {
-        return (Outlook){wait.outlook, wait.until, wait.needs_operator};
+        return (Outlook){wait.outlook, wait.until, wait.needs_operator, wait.prevention,
+                         wait.kind == MSK_WAIT_ISOLATION_CHECK};
     }
     if (self->state == MSK_RECOVERING && has_start_wait(facts)) {
         return (Outlook){.text = "The engine starts its instances in their start order."};
@@ -117,7 +120,7 @@ look_ahead(const MskIncidentHost *self, const MskIncidentHostFacts *facts,
     }
     if (record->state == MSK_HOST_RETURNING && record->wait_until.wall_us != 0) {
         return (Outlook){"The engine takes it back into service if it stays up.",
-                         record->wait_until, is_urgent};
+                         record->wait_until, .needs_operator = is_urgent};
     }
     return (Outlook){.needs_operator = is_urgent};
 }
@@ -330,6 +333,15 @@ judge_by_record(MskIncidentHost *self, MskIncidentSources *sources, GError **err
 
     self->next = outlook.text;
     self->next_at_us = outlook.at.wall_us;
+    self->prevention =
+        msk_remedy_line(outlook.prevention, outlook.prevention != MSK_DO_PAUSE ? self->name : NULL);
+    self->is_isolated = msk_host_is_isolated(self->record);
+    self->may_be_isolated = outlook.reads_heartbeat;
+    /* The step that fences it still says what that would cost. */
+    if (self->is_isolated && self->prevention == NULL &&
+        self->record->wish.fence == MSK_FENCE_BY_RULES) {
+        msk_incident_host_drop_forecast(self, sources->history->down);
+    }
     self->state = outlook.needs_operator          ? MSK_NEEDS_OPERATOR
                   : self->state <= MSK_RECOVERING ? MSK_RECOVERING
                   : awaits_repair(self, overview) ? MSK_AWAITS_REPAIR
@@ -373,6 +385,7 @@ msk_incident_host_judge(MskIncidentHost *self, MskIncidentSources *sources, GErr
         self->state = MSK_NEEDS_OPERATOR;
         self->next = "Nothing happens until you start masakari-engine.";
         self->next_at_us = 0;
+        g_clear_pointer(&self->prevention, g_free);
     }
     return true;
 }

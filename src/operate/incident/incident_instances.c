@@ -226,6 +226,32 @@ msk_incidents_add_instances(const MskIncidentSources *sources)
 }
 
 void
+msk_incident_host_drop_forecast(MskIncidentHost *self, const MskDownList *down)
+{
+    for (unsigned i = self->instances->len; i > 0; i--) {
+        MskIncidentInstance *one = g_ptr_array_index(self->instances, i - 1);
+        const MskDownInstance *now = msk_down_list_find(down, one->uuid);
+
+        self->counts.will_lose_disk -= one->disk == MSK_DATA_WILL_BE_LOST;
+        if (one->state == MSK_AFFECTED_NOT_NEEDED && one->disk == MSK_DATA_WILL_BE_LOST) {
+            self->counts.n[MSK_AFFECTED_NOT_NEEDED]--; /* it was listed only for its disk */
+            g_ptr_array_remove_index(self->instances, i - 1);
+            continue;
+        }
+        one->disk = one->disk == MSK_DATA_LOST ? MSK_DATA_LOST : MSK_DATA_KEPT;
+        if (one->state == MSK_AFFECTED_UNREACHABLE && now != NULL) {
+            self->counts.will_stay -= one->will_stay;
+            one->will_stay = one->lacks_room = false;
+            one->outcome = NULL;
+            g_free(one->text);
+            one->text = g_strdup(now->text);
+        }
+    }
+    self->counts.hosts_spared = self->counts.hosts_not_counted;
+    self->forecast_us = 0;
+}
+
+void
 msk_incident_count(MskIncidentCounts *counts, const GPtrArray *instances)
 {
     for (unsigned i = 0; i < instances->len; i++) {

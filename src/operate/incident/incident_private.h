@@ -27,6 +27,8 @@ void msk_incident_instance_free(MskIncidentInstance *self);
 void msk_incidents_add_instances(const MskIncidentSources *sources);
 /** msk_incident_count: adds to @counts. @instances: (element-type MskIncidentInstance) */
 void msk_incident_count(MskIncidentCounts *counts, const GPtrArray *instances);
+/** msk_incident_host_drop_forecast: for a host that nothing is going to evacuate. */
+void msk_incident_host_drop_forecast(MskIncidentHost *self, const MskDownList *down);
 const char *msk_incident_instance_name(const MskIncidentInstance *self);
 
 /* ---- incident_hosts.c -------------------------------------------------------------------- */

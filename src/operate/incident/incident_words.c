@@ -7,6 +7,9 @@
 #include "operate/incident/incident_private.h"
 #include "operate/views/down_now.h"
 
+#define ISOLATED    "is isolated"
+#define UNANSWERING "stopped answering"
+
 static const char *
 plural(unsigned n)
 {
@@ -33,9 +36,12 @@ tell_failure(const MskIncidentHost *self)
     if (entry != NULL && entry->is_of_service) {
         return "lost nova-compute";
     }
+    if (self->is_isolated) {
+        return ISOLATED;
+    }
     if (was_only_away(self) ||
         self->counts.n[MSK_AFFECTED_UNREACHABLE] + self->counts.hosts_with_power > 0) {
-        return "stopped answering";
+        return UNANSWERING;
     }
     return self->failure == MSK_FAILURE_REBOOT ||
                    (entry != NULL && entry->host_state == MSK_ENTRY_HOST_ALIVE)
@@ -48,6 +54,14 @@ tell_missing(const MskIncidentHost *self)
 {
     const MskHostRecord *record = self->record;
 
+    if (self->is_isolated) {
+        return record->evidence.isolated_at.us != 0 ? ISOLATED
+                   ": it does not answer, but still writes its storage heartbeat, so its "
+                   "instances are probably working."
+                                                    : ISOLATED
+                   ": it does not answer, but its cluster still sees it, so its instances "
+                   "are probably working.";
+    }
     if (record->state == MSK_HOST_DOWN || msk_host_record_awaits_boot(record)) {
         return record->wish.maintenance ? "was evacuated, and is on maintenance."
                                         : "was evacuated, and is not up again yet.";
@@ -121,6 +135,21 @@ msk_incident_host_text(const MskIncidentHost *self)
 
 /* ---- the title --------------------------------------------------------------------------- */
 
+static bool
+may_be_running(const char *verb)
+{
+    return g_str_equal(verb, ISOLATED) || g_str_equal(verb, UNANSWERING);
+}
+
+/* Returns: (static) what is true of both hosts. */
+static const char *
+join_verbs(const char *first, const char *second)
+{
+    return g_str_equal(first, second)                        ? first
+           : may_be_running(first) && may_be_running(second) ? UNANSWERING
+                                                             : "failed";
+}
+
 static void
 append_cause(GString *title, const MskIncidentView *self)
 {
@@ -133,12 +162,12 @@ append_cause(GString *title, const MskIncidentView *self)
 
         if (host->failure > MSK_FAILURE_HANG) {
             first = n_hosts++ == 0 ? host : first;
-            verb = verb == NULL || g_str_equal(verb, tell_failure(host)) ? tell_failure(host)
-                                                                         : "failed";
+            verb = verb == NULL ? tell_failure(host) : join_verbs(verb, tell_failure(host));
         }
     }
     if (n_hosts > 1) {
-        g_string_append_printf(title, "%u hosts %s", n_hosts, verb);
+        g_string_append_printf(title, "%u hosts %s", n_hosts,
+                               g_str_equal(verb, ISOLATED) ? "are isolated" : verb);
     } else if (first != NULL) {
         g_string_append_printf(title, "%s %s", first->name, verb);
     } else if (self->instances->len == 1) {
@@ -261,12 +290,14 @@ void
 msk_incident_add_sentences(GPtrArray *sentences, const GPtrArray *instances,
                            const MskIncidentCounts *counts)
 {
-    if (counts->hosts_not_counted > 0) {
+    unsigned n_unlisted = counts->hosts_not_counted - counts->hosts_spared;
+
+    if (n_unlisted > 0) {
         g_ptr_array_add(
             sentences,
             g_strdup_printf("The instances of %u missing host%s are not listed yet, so it is not "
                             "known which would lose local disks or find no room.",
-                            counts->hosts_not_counted, plural(counts->hosts_not_counted)));
+                            n_unlisted, plural(n_unlisted)));
     }
     for (size_t i = 0; i < G_N_ELEMENTS(groups); i++) {
         g_auto(MskNames) names = {0};

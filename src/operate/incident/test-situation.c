@@ -330,6 +330,54 @@ test_a_host_with_power_is_unreachable(Site *self, G_GNUC_UNUSED const void *data
 }
 
 static void
+test_an_isolated_host_loses_nothing(Site *self, G_GNUC_UNUSED const void *data)
+{
+    run_sql(self, "INSERT INTO masakari_c_host_devices SELECT uuid, '[{}]' FROM hosts");
+    list_h1(self, enter(self, self->h1, (Stage){MSK_HOST_FENCING, .gate = "isolated"}));
+    expect_incident(self, "title", "h1 is isolated: 2 instances unreachable, needs you");
+    expect_incident(self, "sentences.1", NULL);
+    expect_incident(self, "counts.will_lose_disk", "0");
+    expect_incident(self, "instances.1.disk", "kept");
+    expect_incident(self, "instances.2", NULL);
+    expect(self, msk_view_summary, "needs.0.title", "Host h1 is isolated");
+    expect(self, msk_view_summary, "shown_states.fencing", "0");
+    g_autofree char *cost =
+        read_at(self, msk_view_incidents, "incidents.0.hosts.0.steps.1.consequences");
+
+    g_assert_nonnull(strstr(cost, "2 instances will lose the data on local disks"));
+    enter(self, self->h2, (Stage){MSK_HOST_FENCING, .gate = "isolated"});
+    expect_incident(self, "title",
+                    "2 hosts are isolated: 2 instances unreachable, more unreachable, needs you");
+    expect_incident(self, "sentences.1", NULL);
+    enter(self, self->h2, (Stage){MSK_HOST_FENCING, "fencing", .has_power = true});
+    expect_incident(
+        self, "title",
+        "2 hosts stopped answering: 2 instances unreachable, more unreachable, needs you");
+
+    /* With isolation_timeout an evacuation is coming. */
+    enter(self, self->h1, (Stage){MSK_HOST_FENCING, "isolated", .wait_ends = true});
+    expect_incident(self, "counts.will_lose_disk", "2");
+}
+
+static void
+test_a_power_off_can_be_prevented(Site *self, G_GNUC_UNUSED const void *data)
+{
+    static const char *const cases[][2] = {{"storm", "recovery pause"},
+                                           {"shutdown", "host maintenance h1 on"},
+                                           {"gain", "host maintenance h1 on"},
+                                           {"isolated", "host maintenance h1 on"}};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_autofree char *line = g_strconcat("masakari-manage ", cases[i][1], NULL);
+
+        enter(self, self->h1,
+              (Stage){MSK_HOST_SUSPECT, cases[i][0], .wait_ends = true, .has_power = true});
+        expect_incident(self, "state", "needs_operator");
+        expect_incident(self, "hosts.0.prevention", line);
+    }
+}
+
+static void
 test_the_last_forecast_stands_in_for_the_list(Site *self, G_GNUC_UNUSED const void *data)
 {
     g_autoptr(MskStoredForecast) forecast = msk_stored_forecast_new();
@@ -463,6 +511,8 @@ main(int argc, char **argv)
     ADD(the_first_query_needs_nobody);
     ADD(a_bmc_says_on_and_refuses_off);
     ADD(a_host_with_power_is_unreachable);
+    ADD(an_isolated_host_loses_nothing);
+    ADD(a_power_off_can_be_prevented);
     ADD(the_last_forecast_stands_in_for_the_list);
     ADD(events_update_the_list);
     ADD(a_storm_is_one_incident);

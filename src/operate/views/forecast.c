@@ -9,6 +9,7 @@
 #include "engine/core/host_backend.h"
 #include "engine/nova/nova_survey.h"
 #include "engine/plan/lapses.h"
+#include "operate/views/faults.h"
 #include "program/find.h"
 
 #include <string.h>
@@ -20,6 +21,7 @@ msk_forecast_view_clear(MskForecastView *self)
     g_clear_pointer(&self->failed, g_ptr_array_unref);
     g_clear_pointer(&self->held, g_ptr_array_unref);
     g_clear_pointer(&self->segments, g_ptr_array_unref);
+    json_decref(self->faults);
     msk_history_free(self->engines);
     g_clear_pointer(&self->silent, g_hash_table_unref);
     g_clear_pointer(&self->sources, g_hash_table_unref);
@@ -103,14 +105,14 @@ find_down(const MskForecastView *self, const MskVerdict *verdict)
                : NULL;
 }
 
-/* Returns: (nullable) the record of the instance's host, unless that is at rest. */
+/* Returns: (nullable) the record of the host, unless that is at rest. */
 static const MskHostRecord *
-find_troubled(const MskForecastView *self, const MskVerdict *verdict)
+find_troubled(const MskForecastView *self, const MskTarget *target)
 {
     for (unsigned i = 0; i < self->hosts.troubled->len; i++) {
         const MskHostRecord *host = g_ptr_array_index(self->hosts.troubled, i);
 
-        if (g_strcmp0(host->host->uuid, verdict->source->uuid) == 0) {
+        if (g_strcmp0(host->host->uuid, target->uuid) == 0) {
             return host;
         }
     }
@@ -121,7 +123,7 @@ static bool
 may_be_down(const MskForecastView *self, const MskVerdict *verdict)
 {
     return verdict->instance->should_run && self->opened->context.host_backend->has_services &&
-           msk_host_lacks_heartbeat(verdict->source, find_troubled(self, verdict));
+           msk_host_lacks_heartbeat(verdict->source, find_troubled(self, verdict->source));
 }
 
 static void
@@ -454,6 +456,7 @@ msk_forecast_view_json(const MskForecastView *self)
 
     if (self->held != NULL) {
         msk_json_put(root, "held", msk_json_texts(self->held));
+        msk_json_put(root, "hosts", json_incref(self->faults));
     }
     if (self->segments == NULL) {
         return root;
@@ -598,6 +601,27 @@ note_unprotected_targets(MskForecastView *self)
     }
 }
 
+static bool
+read_faults(MskForecastView *self, MskStore *store, GError **error)
+{
+    g_autoptr(GHashTable) forecasts = NULL;
+
+    if (!msk_faults_read(store, &self->basis, &forecasts, error)) {
+        return false;
+    }
+    self->faults = json_array();
+    for (unsigned i = 0; i < self->failed->len; i++) {
+        const MskTarget *host = g_ptr_array_index(self->failed, i);
+        json_t *faults = host->uuid != NULL && host->obstacle != MSK_REASON_SEGMENT_DISABLED
+                             ? msk_faults_json(forecasts, host->uuid, find_troubled(self, host))
+                             : json_null();
+
+        msk_json_push(self->faults,
+                      json_pack("{s:o, s:o}", "name", msk_json_text(host->name), "faults", faults));
+    }
+    return true;
+}
+
 bool
 msk_forecast_view_read_what_if(const MskViewQuery *query, MskForecastView *self, GError **error)
 {
@@ -612,7 +636,7 @@ msk_forecast_view_read_what_if(const MskViewQuery *query, MskForecastView *self,
          (segment = msk_find_segment(query->store, query->segment, error)) == NULL) ||
         !load_hosts(self, query, MSK_SURVEY_FAILED, error) ||
         (self->failed = fail_hosts(self->survey, query->hosts, segment, error)) == NULL ||
-        !read_cloud(self, query, error)) {
+        !read_cloud(self, query, error) || !read_faults(self, query->store, error)) {
         return false;
     }
     look_past_holds(self);

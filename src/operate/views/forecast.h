@@ -30,6 +30,7 @@ typedef struct {
     MskHistory *engines; /* only what it says of them */
     GPtrArray *failed;   /* (nullable) MskTarget: of what-if, in the order of the query */
     GPtrArray *held;     /* (nullable) char *: those of them that have failed, and wait */
+    json_t *faults;      /* (nullable) of what-if: [{"name", "faults"}] for each of them */
     GPtrArray *segments; /* (nullable) MskSegmentForecast: of instances */
 } MskForecastView;
 

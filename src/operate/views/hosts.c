@@ -7,6 +7,7 @@
 #include "engine/host/liveness.h"
 #include "engine/plan/lapses.h"
 #include "operate/views/actions.h"
+#include "operate/views/faults.h"
 #include "operate/views/pauses.h"
 #include "program/find.h"
 #include "program/operator_context.h"
@@ -28,6 +29,7 @@ msk_hosts_view_clear(MskHostsView *self)
     g_clear_pointer(&self->general, g_ptr_array_unref);
     g_clear_pointer(&self->findings, g_ptr_array_unref);
     g_clear_pointer(&self->devices, g_hash_table_unref);
+    g_clear_pointer(&self->faults, g_hash_table_unref);
     msk_findings_basis_clear(&self->basis);
     msk_instance_names_free(self->names);
     g_clear_pointer(&self->survey, msk_survey_free);
@@ -64,6 +66,16 @@ const char *
 msk_host_segment_name(const MskHostRecord *status)
 {
     return status->host->segment != NULL ? status->host->segment->name : "";
+}
+
+const char *
+msk_host_shown_name(const MskHostRecord *status)
+{
+    MskHostState state = msk_host_record_shown_state(status);
+
+    return msk_host_state_is_undecided(state) && msk_host_is_isolated(status)
+               ? "isolated"
+               : msk_host_state_name(state);
 }
 
 /* Among hosts in the same state. */
@@ -304,6 +316,8 @@ msk_hosts_view_read(const MskViewQuery *query, MskHostsView *self, GError **erro
         msk_store_host_devices(store, &self->devices, error) != MSK_STORE_DONE ||
         !msk_view_count_engines(store, &self->n_engines, error) || !read_down(self, store, error) ||
         !choose_hosts(self->hosts, query, error) || !read_findings(self, store, error) ||
+        ((self->is_chosen || query->all) &&
+         !msk_faults_read(store, &self->basis, &self->faults, error)) ||
         !msk_protection_view_read(query, self->hosts, &self->protection, error)) {
         return false;
     }
@@ -349,6 +363,31 @@ msk_hosts_view_devices(const MskHostsView *self, const MskHostRecord *status)
     json_t *list = text != NULL ? json_loads(text, 0, NULL) : NULL;
 
     return list != NULL ? list : json_array();
+}
+
+json_t *
+msk_hosts_view_faults(const MskHostsView *self, const MskHostRecord *status)
+{
+    return self->faults != NULL ? msk_faults_json(self->faults, status->host->uuid, status)
+                                : json_null();
+}
+
+json_t *
+msk_hosts_view_shown_states(const MskHostsView *self)
+{
+    json_t *states = json_object();
+
+    for (MskHostState state = 0; state < MSK_N_HOST_STATES; state++) {
+        msk_json_put(states, msk_host_state_name(state), json_integer(0));
+    }
+    msk_json_put(states, "isolated", json_integer(0));
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        const char *name = msk_host_shown_name(g_ptr_array_index(self->hosts, i));
+
+        msk_json_put(states, name,
+                     json_integer(json_integer_value(json_object_get(states, name)) + 1));
+    }
+    return states;
 }
 
 /* The record only knows since when it is in its state, which each attempt renews. */
@@ -458,6 +497,8 @@ describe_host(const MskHostsView *self, const MskHostRecord *status, const GPtrA
         msk_protection_json(g_hash_table_lookup(self->protection.of_host, status->host->uuid)));
     msk_json_put(host, "reason_with_names", msk_json_text(reason));
     msk_json_put(host, "fence_devices", msk_hosts_view_devices(self, status));
+    msk_json_put(host, "isolated", json_boolean(msk_host_is_isolated(status)));
+    msk_json_put(host, "faults", msk_hosts_view_faults(self, status));
     return host;
 }
 

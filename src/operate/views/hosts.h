@@ -19,6 +19,7 @@ typedef struct {
     GHashTable *of_host;  /* a host's name to a GPtrArray of those that name it */
     GPtrArray *general;   /* the others, if they concern the chosen hosts */
     GHashTable *devices;  /* see msk_store_host_devices() */
+    GHashTable *faults;   /* (nullable) of msk_faults_read(), if the query chooses hosts or all */
     MskFindingsBasis basis;
     MskInstanceNames *names;
     MskSurvey *survey; /* of Nova's services; without hosts if they are not known */
@@ -48,7 +49,15 @@ json_t *msk_hosts_view_devices(const MskHostsView *self, const MskHostRecord *st
 bool msk_hosts_view_lacks_heartbeat(const MskHostsView *self, const MskHostRecord *status);
 bool msk_hosts_view_is_verified(const MskHostsView *self, const MskHostRecord *status);
 
+/** msk_hosts_view_faults: Returns: (transfer full) as msk_faults_json(). */
+json_t *msk_hosts_view_faults(const MskHostsView *self, const MskHostRecord *status);
+/** msk_hosts_view_shown_states: Returns: (transfer full) the number of hosts for each result of
+ *  msk_host_shown_name(). */
+json_t *msk_hosts_view_shown_states(const MskHostsView *self);
+
 const char *msk_host_segment_name(const MskHostRecord *status);
+/** msk_host_shown_name: Returns: (static) the name of its state, or "isolated". */
+const char *msk_host_shown_name(const MskHostRecord *status);
 
 /** msk_hosts_view_why_down: @row: one of @self->down. Returns: (owned by @self) for operators. */
 const char *msk_hosts_view_why_down(const MskHostsView *self, const MskInstanceRecord *row);

@@ -205,6 +205,9 @@ make_title(const MskHistoryEntry *entry, MskInstanceNames *names, char *(*show)(
     if (entry->is_of_service) {
         return g_strdup_printf("nova-compute failed on host %s", host);
     }
+    if (entry->is_host_isolated) {
+        return g_strdup_printf("Host %s is isolated", host);
+    }
     if (entry->failure == MSK_FAILURE_STORAGE) {
         return g_strdup_printf("Storage failed on host %s", host);
     }

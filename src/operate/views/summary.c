@@ -5,6 +5,7 @@
  * a new forecast. */
 
 #include "engine/host/liveness.h"
+#include "engine/host/wait.h"
 #include "operate/views/needs.h"
 #include "operate/views/pauses.h"
 #include "operate/views/reboots.h"
@@ -189,10 +190,11 @@ describe_host(const MskHostsView *view, const MskHostRecord *record, const MskNe
     const MskProtection *one = g_hash_table_lookup(view->protection.of_host, host->uuid);
     g_autofree char *failure_id = msk_host_failure_id(record);
 
-    return json_pack("{s:o, s:s, s:b, s:b, s:b, s:b, s:s?, s:s?, s:i, s:o?, s:o?, s:o?}", "name",
-                     msk_json_text(host->name), "state",
+    return json_pack("{s:o, s:s, s:b, s:b, s:b, s:b, s:b, s:s?, s:s?, s:i, s:o?, s:o?, s:o?}",
+                     "name", msk_json_text(host->name), "state",
                      msk_host_state_name(msk_host_record_shown_state(record)), "reserved",
-                     host->reserved, "missing", !msk_host_is_alive(record), "verified",
+                     host->reserved, "missing", !msk_host_is_alive(record), "isolated",
+                     msk_host_is_isolated(record), "verified",
                      msk_hosts_view_is_verified(view, record), "needs_operator",
                      g_hash_table_contains(needs->hosts, host->name), "finding",
                      gravest_level(msk_hosts_view_findings(view, record)), "failure_id", failure_id,
@@ -329,6 +331,7 @@ msk_view_summary(const MskViewQuery *query, GError **error)
         {"protection", describe_protection(&view)},
         {"findings", count_findings(findings.findings)},
         {"states", states},
+        {"shown_states", msk_hosts_view_shown_states(&view)},
         {"segments", describe_segments(&view, segments, sources, &needs)},
         {"pauses", msk_pauses_json(view.overview.pauses)},
         {"work", work},

@@ -68,6 +68,37 @@ msk_append_detail(GString *out, const char *label, const char *text)
     }
 }
 
+bool
+msk_append_counts(GString *out, const char *label, json_t *counts)
+{
+    size_t start = out->len;
+    const char *name = NULL;
+    json_t *count = NULL;
+
+    json_object_foreach(counts, name, count)
+    {
+        if (json_integer_value(count) > 0) {
+            g_string_append_printf(out, "%s%u %s", out->len == start ? label : ", ",
+                                   msk_number_at(counts, name), name);
+        }
+    }
+    return out->len > start;
+}
+
+void
+msk_append_faults(GString *out, const json_t *faults)
+{
+    for (size_t i = 0; i < json_array_size(faults); i++) {
+        const json_t *one = json_array_get(faults, i);
+        const char *remedy = msk_text_at(one, "remedy");
+        g_autofree char *text =
+            g_strconcat(msk_text_at(one, "title"), ": ", msk_text_at(one, "text"),
+                        remedy != NULL ? " " : NULL, remedy, NULL);
+
+        msk_append_detail(out, "what if", text);
+    }
+}
+
 /* ---- JSON -------------------------------------------------------------------------------- */
 
 void

@@ -46,6 +46,13 @@ char *msk_moment_at(const json_t *object, const char *key);
 /** msk_append_detail: an indented paragraph with a label. @text: (nullable) any bytes. */
 void msk_append_detail(GString *out, const char *label, const char *text);
 
+/** msk_append_counts: "3 in_service, 1 down" after @label. @counts: an object of numbers.
+ *  Returns: false, and appends nothing, if all are 0. */
+bool msk_append_counts(GString *out, const char *label, json_t *counts);
+
+/** msk_append_faults: one detail for each. @faults: as of msk_faults_json(). */
+void msk_append_faults(GString *out, const json_t *faults);
+
 /** msk_duration_text: Returns: (transfer full) "0.4 s", "12 s", "3 min 5 s", "2 h 10 min". */
 char *msk_duration_text(int64_t duration_us);
 /** msk_moment_text: @format: of g_date_time_format(). Returns: (transfer full) in this machine's

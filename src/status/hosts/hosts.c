@@ -174,8 +174,8 @@ add_hosts(GString *out, const MskHostsView *self)
         add_cell(out, status->host->name, name_width);
         add_cell(out, msk_host_segment_name(status), segment_width);
         g_string_append_printf(
-            out, "%-11s  %-15s  %s%s%s\n", msk_host_state_name(msk_host_record_shown_state(status)),
-            since, count, status->host->reserved ? "  (reserved)" : "",
+            out, "%-11s  %-15s  %s%s%s\n", msk_host_shown_name(status), since, count,
+            status->host->reserved ? "  (reserved)" : "",
             !msk_host_is_alive(status) &&
                     !msk_host_state_is_failed(msk_host_record_shown_state(status))
                 ? (msk_host_is_serviced(status) ? "  (shut down)" : "  (missing)")
@@ -195,7 +195,10 @@ add_hosts(GString *out, const MskHostsView *self)
         add_details(out, self, status, &last_wait);
         add_down(out, self, g_hash_table_lookup(self->down, status->host->uuid));
         if (self->is_chosen) {
+            json_auto_t *faults = msk_hosts_view_faults(self, status);
+
             add_devices(out, self, status);
+            msk_append_faults(out, faults);
         }
         add_findings(out, msk_hosts_view_findings(self, status), &last_remedy);
     }
@@ -213,20 +216,14 @@ add_sentence(GString *out, char *text)
 static void
 add_summary(GString *out, const MskHostsView *self)
 {
-    const char *separator = ": ";
+    json_auto_t *states = msk_hosts_view_shown_states(self);
     g_autofree char *down_text = msk_down_now_text(self->down_now);
 
     g_string_append_printf(out, "%s %u host%s", down_text, self->hosts->len,
                            self->hosts->len == 1 ? "" : "s");
-    for (unsigned i = 0; i < MSK_N_HOST_STATES; i++) {
-        if (self->counts[i] > 0) {
-            g_string_append_printf(out, "%s%u %s", separator, self->counts[i],
-                                   msk_host_state_name((MskHostState) i));
-            separator = ", ";
-        }
-    }
-    g_string_append(out,
-                    self->hosts->len > 0 ? ".\n" : ". Add one with 'masakari-manage host add'.\n");
+    g_string_append(out, msk_append_counts(out, ": ", states)
+                             ? ".\n"
+                             : ". Add one with 'masakari-manage host add'.\n");
     for (unsigned i = 0; i < self->hosts->len; i++) {
         const MskHostRecord *status = g_ptr_array_index(self->hosts, i);
 

@@ -27,23 +27,6 @@ add_need(GString *out, const json_t *need)
 }
 
 static void
-add_states(GString *out, json_t *states)
-{
-    const char *separator = "Hosts: ";
-    const char *name = NULL;
-    json_t *count = NULL;
-
-    json_object_foreach(states, name, count)
-    {
-        if (json_integer_value(count) > 0) {
-            g_string_append_printf(out, "%s%u %s", separator, msk_number_at(states, name), name);
-            separator = ", ";
-        }
-    }
-    g_string_append(out, *separator == ',' ? ".\n" : "");
-}
-
-static void
 add_incidents(GString *out, const json_t *incidents)
 {
     for (size_t i = 0; i < MIN(json_array_size(incidents), MAX_SHOWN); i++) {
@@ -67,7 +50,9 @@ add_summary(GString *out, const json_t *root)
         g_string_append_printf(out, "The instances were counted on %s; --live counts them anew.\n",
                                counted);
     }
-    add_states(out, json_object_get(root, "states"));
+    if (msk_append_counts(out, "Hosts: ", json_object_get(root, "shown_states"))) {
+        g_string_append(out, ".\n");
+    }
     add_incidents(out, json_object_get(root, "incidents"));
     if (json_array_size(json_object_get(root, "pauses")) > 0) {
         g_string_append(out, "PAUSED: a pause holds the recovery; see 'masakari-status pauses'.\n");

@@ -84,6 +84,33 @@ add_disk_loss(GString *out, const MskForecastView *self)
     msk_append_wrapped(out, "", WIDTH, text != NULL ? text : "");
 }
 
+/* Hosts that are set up alike share one paragraph. */
+static void
+add_faults(GString *out, const json_t *hosts)
+{
+    g_autofree bool *is_told = g_new0(bool, json_array_size(hosts));
+
+    for (size_t i = 0; i < json_array_size(hosts); i++) {
+        const json_t *faults = json_object_get(json_array_get(hosts, i), "faults");
+        g_auto(MskNames) names = {0};
+
+        if (is_told[i] || json_is_null(faults)) {
+            continue;
+        }
+        for (size_t k = i; k < json_array_size(hosts); k++) {
+            const json_t *other = json_array_get(hosts, k);
+
+            if (!is_told[k] && json_equal(json_object_get(other, "faults"), faults)) {
+                is_told[k] = true;
+                msk_names_add_name(&names, msk_text_at(other, "name"));
+            }
+        }
+        g_string_append_printf(out, "\nIf only %s%s has a fault:\n", names.n > 1 ? "one of " : "",
+                               msk_names_text(&names));
+        msk_append_faults(out, faults);
+    }
+}
+
 static void
 add_failure(GString *out, const MskForecastView *self)
 {
@@ -113,6 +140,7 @@ add_failure(GString *out, const MskForecastView *self)
                                                    msk_verdict_target_name(verdict), why});
     }
     add_table(out, &table);
+    add_faults(out, self->faults);
     add_lapses(out, self);
     add_paragraphs(out, self->notes);
 }

@@ -252,7 +252,8 @@ msk_check_in_add_host(MskCheckIn *self, const MskWatchedHost *host)
                                .state = host->state,
                                .is_own = host->is_own,
                                .devices = host->devices,
-                               .cause = msk_report_line(host->cause)};
+                               .cause = msk_report_line(host->cause),
+                               .levels = host->levels};
 
         g_array_append_val(self->hosts, copy);
     }
@@ -306,15 +307,20 @@ flag(bool is_set)
 static json_t *
 cluster_to_json(const MskCheckIn *self)
 {
-    json_t *cluster = json_pack("{s:b}", "quorate", self->is_quorate);
+    json_t *cluster = json_pack("{s:b, s:o*, s:o*}", "quorate", self->is_quorate, "spare_link",
+                                flag(self->has_spare_link), "needs_proof", flag(self->needs_proof));
 
     for (unsigned i = 0; i < self->hosts->len; i++) {
         const MskWatchedHost *host = &g_array_index(self->hosts, MskWatchedHost, i);
 
         append(cluster, "hosts",
-               json_pack("{s:s, s:s, s:o*, s:s*, s:s*}", "name", host->name, "state",
+               json_pack("{s:s, s:s, s:o*, s:s*, s:o*, s:s*}", "name", host->name, "state",
                          cluster_names[host->state], "own", flag(host->is_own), "devices",
                          host->devices != MSK_DEVICES_UNKNOWN ? devices_names[host->devices] : NULL,
+                         "lone_bmc",
+                         host->levels != MSK_LEVELS_UNKNOWN
+                             ? json_boolean(host->levels == MSK_LEVELS_ONLY_BMC)
+                             : NULL,
                          "cause", host->cause));
     }
     return cluster;
@@ -516,13 +522,17 @@ read_host(MskCheckIn *self, const json_t *object, GHashTable *names)
         g_hash_table_contains(names, name)) {
         return false;
     }
+    const json_t *lone_bmc = json_object_get(object, "lone_bmc");
     MskWatchedHost host = {
         .name = g_strdup(name),
         .state = state,
         .is_own = json_is_true(json_object_get(object, "own")),
         .devices = (MskDevicesState) index_of(devices_names, MSK_N_DEVICES_STATES,
                                               text_of(object, "devices"), MSK_DEVICES_UNKNOWN),
-        .cause = msk_report_line(text_of(object, "cause"))};
+        .cause = msk_report_line(text_of(object, "cause")),
+        .levels = json_is_true(lone_bmc)    ? MSK_LEVELS_ONLY_BMC
+                  : json_is_false(lone_bmc) ? MSK_LEVELS_BEYOND_BMC
+                                            : MSK_LEVELS_UNKNOWN};
 
     g_array_append_val(self->hosts, host);
     return g_hash_table_add(names, host.name);
@@ -545,6 +555,8 @@ read_cluster(MskCheckIn *self, const json_t *cluster, GError **error)
     }
     self->has_cluster = true;
     self->is_quorate = json_is_true(json_object_get(cluster, "quorate"));
+    self->has_spare_link = json_is_true(json_object_get(cluster, "spare_link"));
+    self->needs_proof = json_is_true(json_object_get(cluster, "needs_proof"));
     return is_valid ||
            refuse(error, "cluster",
                   "from a host monitor, and have 'quorate' and at most " G_STRINGIFY(

@@ -10,8 +10,9 @@
  *    "problems":     [{"kind": "blind", "cause": s, "remedy": s}],
  *    "certificates": [{"name": s, "expires_at": seconds since the epoch}],
  *    "corosync":     "inside" or "outside",
- *    "cluster":      {"quorate": b, "hosts": [{"name": s, "state": "member", "own": b,
- *                                              "devices": "work", "cause": s}]},
+ *    "cluster":      {"quorate": b, "spare_link": b, "needs_proof": b,
+ *                     "hosts": [{"name": s, "state": "member", "own": b, "devices": "work",
+ *                                "lone_bmc": b, "cause": s}]},
  *    "runs":         [{"uuid": s, "number": n, "state": "running", "domain_id": n, "at_us": n}],
  *    "runs_complete": b,
  *    "storage_heartbeat": {...},                  as in storage_heartbeat.h
@@ -109,6 +110,9 @@ typedef enum {
     MSK_N_DEVICES_STATES, /* keep last */
 } MskDevicesState;
 
+/* Whether Pacemaker could fence a host whose BMC has no power. */
+typedef enum { MSK_LEVELS_UNKNOWN, MSK_LEVELS_ONLY_BMC, MSK_LEVELS_BEYOND_BMC } MskFencingLevels;
+
 typedef struct {
     char *name; /* as the cluster has it */
     MskClusterWord state;
@@ -116,6 +120,7 @@ typedef struct {
     MskDevicesState devices;
     char *cause;     /* (nullable) what is wrong with the devices */
     char *host_uuid; /* (nullable) set by msk_store_senders() */
+    MskFencingLevels levels;
 } MskWatchedHost;
 
 typedef struct {
@@ -147,7 +152,9 @@ typedef struct {
     MskCorosyncStanding corosync;
     bool has_cluster; /* a host monitor that can see its cluster */
     bool is_quorate;
-    GArray *hosts; /* MskWatchedHost. In a large cluster only the first monitors list them. */
+    bool has_spare_link; /* its Corosync has several links, and none is broken */
+    bool needs_proof;    /* it reports a host that nothing has fenced with host_status UNKNOWN */
+    GArray *hosts;       /* MskWatchedHost. In a large cluster only the first monitors list them. */
     /* (nullable) Set by the API, and no part of the JSON: the sender's token may report only the
      * hosts of its own host's segment, and of the segment with this UUID, which may be empty. */
     char *scope;

@@ -4,7 +4,7 @@
 #include "store/db/store_private.h"
 
 typedef struct {
-    const char *sql; /* selects a key and a value */
+    const char *sql; /* selects or replaces a key and a value */
     GHashTable *pairs;
 } Query;
 
@@ -57,18 +57,25 @@ msk_store_host_devices(MskStore *self, GHashTable **ret, GError **error)
     return read_pairs(self, "SELECT host_uuid, devices FROM masakari_c_host_devices", ret, error);
 }
 
-static MskStoreResult
-set_work(MskDb *db, void *lists, GError **error)
+MskStoreResult
+msk_store_fault_forecasts(MskStore *self, GHashTable **ret, GError **error)
 {
+    return read_pairs(self, "SELECT host_uuid, forecast FROM masakari_c_fault_forecasts", ret,
+                      error);
+}
+
+static MskStoreResult
+set_work(MskDb *db, void *data, GError **error)
+{
+    const Query *self = data;
     GHashTableIter iter;
     void *host_uuid = NULL;
-    void *list = NULL;
+    void *text = NULL;
 
-    g_hash_table_iter_init(&iter, lists);
-    while (g_hash_table_iter_next(&iter, &host_uuid, &list)) {
-        if (!msk_db_run(db,
-                        "REPLACE INTO masakari_c_host_devices (host_uuid, devices) VALUES (?, ?)",
-                        MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(list)), NULL, error)) {
+    g_hash_table_iter_init(&iter, self->pairs);
+    while (g_hash_table_iter_next(&iter, &host_uuid, &text)) {
+        if (!msk_db_run(db, self->sql, MSK_DB_ARGS(MSK_DB_T(host_uuid), MSK_DB_T(text)), NULL,
+                        error)) {
             return MSK_STORE_FAILED;
         }
     }
@@ -78,5 +85,17 @@ set_work(MskDb *db, void *lists, GError **error)
 MskStoreResult
 msk_store_host_devices_set(MskStore *self, GHashTable *lists, GError **error)
 {
-    return msk_store_write(self, set_work, lists, error);
+    Query query = {"REPLACE INTO masakari_c_host_devices (host_uuid, devices) VALUES (?, ?)",
+                   lists};
+
+    return msk_store_write(self, set_work, &query, error);
+}
+
+MskStoreResult
+msk_store_fault_forecasts_set(MskStore *self, GHashTable *forecasts, GError **error)
+{
+    Query query = {"REPLACE INTO masakari_c_fault_forecasts (host_uuid, forecast) VALUES (?, ?)",
+                   forecasts};
+
+    return msk_store_write(self, set_work, &query, error);
 }

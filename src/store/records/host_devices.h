@@ -8,6 +8,8 @@
  *                            outlasts the check-in, which has none while libvirt is down.
  *   masakari_c_host_devices  each host's devices as the views show them. The engines store them,
  *                            because only they can read [fencing] devices_file.
+ *   masakari_c_fault_forecasts  what those devices and the engine's options would make of a fault
+ *                            of the host; see engine/plan/fault_forecast.h. The checks store it.
  */
 
 #include "store/db/store.h"
@@ -24,6 +26,14 @@ MskStoreResult msk_store_host_devices(MskStore *self, GHashTable **ret,
  *  Returns: DONE. */
 MskStoreResult msk_store_host_devices_set(MskStore *self, GHashTable *lists,
                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_fault_forecasts: @ret: (out) a host's uuid to a text. Returns: DONE. */
+MskStoreResult msk_store_fault_forecasts(MskStore *self, GHashTable **ret,
+                                         GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_fault_forecasts_set: other hosts keep theirs. Returns: DONE. */
+MskStoreResult msk_store_fault_forecasts_set(MskStore *self, GHashTable *forecasts,
+                                             GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_store_removed_machines: @ret: (out) a system UUID to the name of the removed host that alone
  *  has reported it. Returns: DONE. */

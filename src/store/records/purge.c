@@ -57,6 +57,7 @@ static const struct {
       {"masakari_c_device_checks", "host_uuid"},
       {"masakari_c_system_uuids", "host_uuid"},
       {"masakari_c_host_devices", "host_uuid"},
+      {"masakari_c_fault_forecasts", "host_uuid"},
       {"masakari_c_stranded", "host_uuid"},
       {"masakari_c_start_queue", "host_uuid"},
       {"masakari_c_device_answers", "host_uuid"},
