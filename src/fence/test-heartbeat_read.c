@@ -22,7 +22,7 @@ test_object(void)
         "masakari.beat 1 7 broken b",
         "masakari.beat 1 7 works",
         "masakari.beat 1 7 works a\tb",
-        "masakari.beat 1 7 works " FSID FSID,
+        ("masakari.beat 1 7 works " FSID FSID),
     };
     MskHeartbeat longest = {.counter = INT64_MAX, .uplink = MSK_UPLINK_UNKNOWN};
 
