@@ -33,16 +33,20 @@ class Comparison:
         for row, seconds in times.items():
             self._times[row][name].append(seconds)
 
-    def table(self, title: str, judged: list[str]) -> str:
+    def today(self, row: str) -> list[float]:
+        """The seconds of each round with today's programs."""
+        return self._times[row][TODAY]
+
+    def table(self, title: str, judged: list[str], max_longer_s: int = MAX_LONGER_S) -> str:
         """Medians and ranges. The difference is taken within each round, as its two turns have the
         same phase. The target applies to the rows in `judged`."""
         rows = []
         for row, times in self._times.items():
             longer = [now - before for now, before in zip(times[TODAY], times[RELEASE])]
-            verdict = "met" if statistics.median(longer) <= MAX_LONGER_S else "MISSED"
+            verdict = "met" if statistics.median(longer) <= max_longer_s else "MISSED"
             rows.append([row, len(longer), _cell(times[TODAY]), _cell(times[RELEASE]),
                          _cell(longer, "+.2f"),
-                         f"+{MAX_LONGER_S} s: {verdict}" if row in judged else ""])
+                         f"+{max_longer_s} s: {verdict}" if row in judged else ""])
         return report.table([title, "rounds", TODAY, RELEASE, "difference", "target"], rows)
 
 

@@ -54,6 +54,7 @@ class KvmHosts:
         self._n_engines = 0
         self._relays = contextlib.ExitStack()
         self._relayed = []
+        self.to_api = {}  # the Relay of each host's monitor
         self._libvirtds = {}
         self._api = None
         self._over = threading.Event()
@@ -164,7 +165,8 @@ class KvmHosts:
         """Starts the instance monitor of a host. Its state survives a boot."""
         if self.hosts[name] not in self._relayed:
             self._relayed.append(self.hosts[name])
-            self._relays.enter_context(Relay(self.services.port, self.hosts[name]))
+            self.to_api[name] = self._relays.enter_context(
+                Relay(self.services.port, self.hosts[name]))
         own = Services(self.dir / f"{name}-var", host=self.hosts[name])
         own.monitor_options["api"]["endpoint"] = f"http://127.0.0.1:{self.services.port}/v1"
         own.monitor_options.update(self.monitor_options)

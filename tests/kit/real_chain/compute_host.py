@@ -108,8 +108,17 @@ class ComputeHost:
         """The host has no network until its next boot. Its guests keep writing to their disks."""
         self._timeline.note(self.name, f"{self.name} loses its network")
         self._cluster.cut(self.name)
+        self.cut_management()
+
+    def cut_management(self) -> None:
+        """The host does not reach the control plane, but still its storage and the other hosts."""
         for relay in self._relays:
             relay.cut()
+
+    def mend_management(self) -> None:
+        """Undoes cut_management()."""
+        for relay in self._relays:
+            relay.open()
 
     def freeze(self) -> None:
         """The host hangs with its power on: no process runs, and its connections stay open."""

@@ -134,6 +134,15 @@ class Bmc:
             self._listener.shutdown(socket.SHUT_RDWR)  # ends the thread that accepts
         self._listener.close()
 
+    def unplug(self) -> None:
+        """It answers nothing until plug_in()."""
+        self._daemon.kill()
+
+    def plug_in(self) -> None:
+        """Undoes unplug(), if that was called."""
+        if not self._daemon.alive():
+            self._daemon.start()
+
     def device(self, is_slow: bool = False) -> dict[str, object]:
         """Its section of fencing.conf."""
         # Without a cipher, ipmitool spends seconds on a request that ipmi_sim does not answer.

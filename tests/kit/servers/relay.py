@@ -95,7 +95,8 @@ class Relay:
                 return
             with server:
                 for each in (client, server):  # or small messages wait 40 ms for each other
-                    each.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    if each.family != socket.AF_UNIX:
+                        each.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 with self._lock:
                     self._sockets |= {client, server}
                 with contextlib.suppress(OSError):

@@ -26,7 +26,7 @@ from kit.services import write_config
 
 INSTANCE_POOL, VOLUME_POOL = POOLS = ("vms", "volumes")
 USER = "openstack"
-HEARTBEAT_USER = "beat"
+HEARTBEAT_USER, FENCE_USER = "beat", "blocker"
 LIMIT_S = 300
 CLOCK_SHIFT = BUILD / "tests" / "kit" / "clock_shift.so"
 READER = pathlib.Path(__file__).with_name("ceph_reader.py")
@@ -43,6 +43,8 @@ CAPS = {
                        "osd": ", ".join(f"profile rbd pool={pool}" for pool in POOLS)},
     # As in docs/install/ceph.md.
     f"client.{HEARTBEAT_USER}": {"mon": "allow r", "osd": "allow r object_prefix masakari.beat."},
+    f"client.{FENCE_USER}": {"mon": "allow r, allow command 'osd blocklist'",
+                             "osd": "allow r object_prefix masakari.beat."},
 }
 
 
