@@ -73,6 +73,7 @@ interface Tile {
     missing: boolean;
     isolated: boolean;
     verified: boolean;
+    uplink_dead: boolean;
     needs_operator: boolean;
     finding: Level | null;
     failure_id: string | null;
@@ -241,6 +242,7 @@ interface Host {
     isolated: boolean;
     faults: Fault[] | null;
     verified: boolean;
+    uplink: { dead: string | null; common: boolean };
     may_run_twice: boolean;
     failure_id: string | null;
     waits_for: string | null;

@@ -17,10 +17,12 @@ const STATE_TONES = { in_service: "done", suspect: "failed", fencing: "failed",
 /**
  * A host is green only if it is known to be well.
  * @param {{state: HostState, missing: boolean, isolated: boolean, verified: boolean,
- *     finding: Level | null, unprotected?: number | null, isDraining?: boolean}} host
+ *     finding: Level | null, unprotected?: number | null, isDraining?: boolean,
+ *     uplink_dead: boolean}} host
  * @returns {{tone: Tone, text: string}}
  */
-export function hostLook({ state, missing, isolated, verified, finding, unprotected, isDraining }) {
+export function hostLook({ state, missing, isolated, verified, finding, unprotected, isDraining,
+                           uplink_dead: isUplinkDead }) {
     if (isolated && state !== "maintenance") {
         return { tone: "held", text: "isolated" };
     }
@@ -33,6 +35,9 @@ export function hostLook({ state, missing, isolated, verified, finding, unprotec
     }
     if (isDraining) {
         return { tone: "running", text: "draining" };
+    }
+    if (isUplinkDead) {
+        return { tone: "failed", text: "uplink dead" };
     }
     if (finding !== null) {
         return { tone: finding === "critical" ? "failed" : "held", text: `has a ${

@@ -66,6 +66,7 @@ function lookOf(host, summary) {
         .find((level) => open.some((one) => one.level === level)) ?? null;
 
     return hostLook({ ...host, missing: host.missing_since !== null, finding,
+                      uplink_dead: host.uplink.dead !== null,
                       unprotected: tile?.unprotected,
                       isDraining: summary && drainingHosts(summary).has(host.name) });
 }

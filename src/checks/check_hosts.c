@@ -338,6 +338,7 @@ msk_check_recoveries(MskCheck *self)
         check_suspect_devices(self, records);
         check_queued_requests(self, records);
         check_storages(self, records);
+        msk_judge_uplinks(records, self->findings);
         check_down_instances(self, records);
         msk_judge_holds(self, records);
     }

@@ -269,6 +269,8 @@ void msk_judge_devices(MskCheck *self, const GPtrArray *devices);
 void msk_judge_monitor_names(MskCheck *self, const GPtrArray *compute_hosts);
 /** msk_judge_holds: @records: (element-type MskHostRecord) of all hosts. */
 void msk_judge_holds(MskCheck *self, const GPtrArray *records);
+/** msk_judge_uplinks: @records: the same. */
+void msk_judge_uplinks(const GPtrArray *records, GPtrArray *findings);
 
 void msk_check_configuration(MskCheck *self);
 void msk_check_database(MskCheck *self);

@@ -155,6 +155,7 @@ is_accepted(const MskStepFacts *facts, MskRemedyKind kind)
         return msk_host_may_get_room(host) && !has_any_work(facts);
     case MSK_DO_NOTHING:
     case MSK_DO_FORGET_REBOOT:
+    case MSK_DO_DRAIN:
     case MSK_DO_RETRY_INSTANCE:
     case MSK_DO_GIVE_UP:
     case MSK_DO_FOLLOW:
@@ -283,6 +284,7 @@ say_consequences(GString *text, const MskStepFacts *facts, MskRemedyKind kind)
         return false;
     case MSK_DO_NOTHING:
     case MSK_DO_FORGET_REBOOT:
+    case MSK_DO_DRAIN:
     case MSK_DO_RETRY_INSTANCE:
     case MSK_DO_GIVE_UP:
     case MSK_DO_MAKE_ROOM:

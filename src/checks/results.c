@@ -91,6 +91,7 @@ static const MskFindingType types[MSK_N_FINDING_KINDS] = {
     [MSK_FOUND_HOST_DOWN] = {"host_down", WARNING, "segments", MSK_LAPSE_NONE, 3},
     [MSK_FOUND_COMPUTE_DOWN] = {"compute_down", WARNING, "hosts", MSK_LAPSE_NONE, 1},
     [MSK_FOUND_COMPUTE_DISABLED] = {"compute_disabled", WARNING, "hosts", MSK_LAPSE_NONE, 6},
+    [MSK_FOUND_UPLINK_DEAD] = {"uplink_dead", PROBLEM, "network", MSK_LAPSE_NONE, 1},
     [MSK_FOUND_LONE_IN_SEGMENT] = {"lone_in_segment", WARNING, "cells", MSK_LAPSE_NONE, NEVER},
     [MSK_FOUND_MAY_RUN_TWICE] = {"may_run_twice", CRITICAL, "recoveries", MSK_LAPSE_NONE, 0},
     [MSK_FOUND_DEVICE_SUSPECT] = {"device_suspect", CRITICAL, "fencing", MSK_LAPSE_NONE, 0},

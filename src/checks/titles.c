@@ -67,6 +67,7 @@ static const char *const titles[MSK_N_FINDING_KINDS] = {
     [MSK_FOUND_HOST_DOWN] = "A host is out of service",
     [MSK_FOUND_COMPUTE_DOWN] = "nova-compute is down",
     [MSK_FOUND_COMPUTE_DISABLED] = "nova-compute is disabled",
+    [MSK_FOUND_UPLINK_DEAD] = "The uplink of instances is dead",
     [MSK_FOUND_LONE_IN_SEGMENT] = "A host is alone in its segment",
     [MSK_FOUND_MAY_RUN_TWICE] = "Instances may run twice",
     [MSK_FOUND_DEVICE_SUSPECT] = "A fence device may have switched the wrong host",

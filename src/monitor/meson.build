@@ -13,6 +13,7 @@ monitor = static_library('monitor', 'common/api_access.c', 'common/api_access_op
   'process/process_list.c', 'process/process_match.c', 'process/process_monitor.c',
   'storage/heartbeat_main.c', 'storage/heartbeat_writer.c',
   'storage/probe.c', 'storage/probe_main.c', 'storage/storage_map.c', 'storage/storage_monitor.c',
+  'uplink/uplink_list.c', 'uplink/uplink_map.c', 'uplink/uplink_monitor.c',
   include_directories: inc, dependencies: [cluster_dep, openstack_dep, yaml])
 monitor_dep = declare_dependency(link_with: monitor, dependencies: [cluster_dep, openstack_dep])
 
@@ -21,7 +22,7 @@ foreach name : ['common/api_access', 'common/disk', 'common/report', 'common/spo
     'hosts/host_proof', 'hosts/monitor_notes', 'instance/domain_log',
     'instance/event_filter', 'instance/instance_life', 'instance/life_memory',
     'instance/restrictions', 'instance/run_list', 'process/process_list', 'process/process_match',
-    'storage/storage_map']
+    'storage/storage_map', 'uplink/uplink_list']
   place = name.split('/')
   test(place[1], executable('test-' + place[1], place[0] / 'test-@0@.c'.format(place[1]),
       dependencies: monitor_dep),

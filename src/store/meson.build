@@ -13,7 +13,7 @@ foreach kind, own_steps : {
              '0027-sources', '0028-observations', '0029-power', '0030-identities',
              '0031-stranded', '0032-homes', '0033-advice', '0034-start-queue',
              '0035-device-power',
-             '0036-isolation', '0037-fault-forecasts'],
+             '0036-isolation', '0037-fault-forecasts', '0038-uplinks'],
   'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted',
               '0012-down-instances', '0013-records', '0014-placements', '0015-work',
               '0016-storage', '0017-monitors', '0018-findings', '0019-devices',
@@ -22,7 +22,7 @@ foreach kind, own_steps : {
               '0029-observations', '0030-power', '0031-identities',
               '0032-stranded', '0033-homes', '0034-advice', '0035-start-queue',
               '0036-device-power',
-              '0037-isolation', '0038-fault-forecasts'],
+              '0037-isolation', '0038-fault-forecasts', '0039-uplinks'],
 }
   steps = []
   foreach step : common_steps + own_steps
@@ -46,7 +46,7 @@ store = static_library('store',
   'records/check_in.c', 'records/device_checks.c', 'records/findings.c', 'records/messages.c',
   'records/device_answers.c', 'records/messages_fates.c',
   'records/messages_text.c', 'records/monitor_lists.c', 'records/monitors.c',
-  'records/host_devices.c', 'records/run.c', 'records/runs.c',
+  'records/dead_uplinks.c', 'records/host_devices.c', 'records/run.c', 'records/runs.c',
   'records/known_senders.c', 'records/sender_rules.c', 'records/stamps.c',
   'records/engine_rows.c', 'records/event.c', 'records/event_rows.c', 'records/evidence.c',
   'records/host_edit.c', 'records/host_record.c', 'records/host_states.c', 'records/inheritance.c',

@@ -103,8 +103,9 @@ def test_it_renders_for_ipv6_and_for_an_older_release(cloud):
 
 def test_it_renders_the_settings_for_storage(cloud):
     files = render(cloud, [], masakari_storage_probes=["rbd:vms", "dir:/srv"],
-                   masakari_storage_heartbeat=True,
+                   masakari_storage_heartbeat=True, masakari_uplinks=["bond1", "br-vlan"],
                    masakari_fence_on_storage_loss=True)["trixie"]["templates"]
+    assert "[uplink]\ninterfaces = bond1,br-vlan" in files["masakarimonitors.conf.j2"]
     assert ("[storage]\nstorage_heartbeat = true\nprobes = rbd:vms,dir:/srv\nceph_user = cinder"
             in files["masakarimonitors.conf.j2"])
     assert ("[host_failure]\nshared_instance_disks = False\nfence_on_storage_loss = True\n"

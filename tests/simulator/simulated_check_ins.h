@@ -21,6 +21,9 @@ void sim_speak_up(SimHost *host);
 /** sim_announce_shutdown: the last check-in of a host that shuts down in good order. */
 void sim_announce_shutdown(const SimHost *host);
 
+/** sim_set_uplink: the monitor of @host finds the uplink of its guests dead, or working again. */
+void sim_set_uplink(const SimHost *host, bool is_dead);
+
 /** sim_freeze: the host has power and its instances run, but nothing on it answers; or it thaws. */
 void sim_freeze(SimHost *host, bool is_frozen);
 

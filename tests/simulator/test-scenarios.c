@@ -402,6 +402,8 @@ happen_to_host(SimHost *host, const char *what)
         host->monitor_dead = strcmp(what, "monitor-dies") == 0;
     } else if (strcmp(what, "freezes") == 0 || strcmp(what, "thaws") == 0) {
         sim_freeze(host, strcmp(what, "freezes") == 0);
+    } else if (strcmp(what, "uplink-dies") == 0 || strcmp(what, "uplink-works") == 0) {
+        sim_set_uplink(host, strcmp(what, "uplink-dies") == 0);
     } else if (strcmp(what, "devices-shift") == 0) {
         cloud.device_shift = 1;
     } else if (strcmp(what, "rewired") == 0) {

@@ -60,6 +60,7 @@ _masakari_kvm_monitors_conf:
   storage: >-
     {{ {'probes': ['dir:' ~ _masakari_kvm_storage] + masakari_storage_probes}
        | combine({'storage_heartbeat': true} if masakari_storage_heartbeat | bool else {}) }}
+  uplink: "{{ {'interfaces': masakari_uplinks} if masakari_uplinks else {} }}"
   metrics: "{{ _masakari_kvm_metrics | dict2items | rejectattr('key', 'in', ['api_port', 'engine_port']) | items2dict }}"
 _masakari_kvm_metrics: >-
   {{

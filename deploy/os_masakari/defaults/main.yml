@@ -175,6 +175,12 @@ masakari_process_list_extra: []
 # A list that is written to process_list.yaml in place of the two above.
 masakari_monitors_process_overrides: []
 
+## Network
+
+# The bonds, NICs or bridges that carry the traffic of a compute host's instances, such as [bond1]. By default the instance monitor finds them,
+# once the host has had an instance. Name them for routed networks and SR-IOV.
+masakari_uplinks: []
+
 ## Storage
 
 # Storages that each compute host probes even while no instance uses them, such as [rbd:vms, dir:/var/lib/nova/instances].

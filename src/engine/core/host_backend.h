@@ -87,7 +87,8 @@ typedef struct MskHostBackend {
 
     /** set_closed: (nullable) keeps a scheduler from choosing a living host, or undoes that. What
      * an operator has changed stays as it is. */
-    bool (*set_closed)(const MskJob *job, const char *host, bool is_closed, GError **error);
+    bool (*set_closed)(const MskJob *job, const MskHostRecord *host, bool is_closed,
+                       GError **error);
     /** is_open: (nullable) with the above. Returns: false if that is unknown. */
     bool (*is_open)(const MskRecoveryContext *context, const char *host);
     /** residents: Returns: (transfer full) (nullable) (element-type char *) the uuids of the

@@ -135,6 +135,9 @@ msk_find_closed(const MskHostRecord *host, const GPtrArray *open_work)
     if (msk_host_is_no_target(host)) {
         return "the host on which it is to run does not reach its storage";
     }
+    if (msk_host_lacks_uplink(host)) {
+        return "the host on which it is to run has a dead uplink";
+    }
     return msk_work_find(open_work, MSK_WORK_DRAIN, host->host->uuid) != NULL
                ? "the host on which it is to run is being drained"
                : NULL;

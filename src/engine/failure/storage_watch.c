@@ -291,15 +291,19 @@ set_closure(const MskJob *job)
     if (!store(job, self->record, store_closure, &(MskClosure){MSK_HOST_CLOSING})) {
         return;
     }
-    if (!job->context->host_backend->set_closed(job, name, is_closed, &error)) {
+    if (!job->context->host_backend->set_closed(job, self->record, is_closed, &error)) {
         MSK_LOG_AT(self->record->storage.closure == MSK_HOST_CLOSING ? MSK_LOG_DEBUG
                                                                      : MSK_LOG_WARNING,
                    "The compute service of host %s cannot be %s; trying again: %s", name,
-                   is_closed ? "disabled for its lost storage" : "enabled again", error->message);
+                   is_closed ? "disabled for its lost storage or uplink" : "enabled again",
+                   error->message);
     } else if (store(job, self->record, store_closure, &self->closure)) {
         log_info("Host %s %s", name,
-                 is_closed ? "gets no new instances until it has its storage back"
-                           : "is no longer kept from new instances because of its storage");
+                 !is_closed
+                     ? "is no longer kept from new instances because of its storage or uplink"
+                 : msk_host_is_no_target(self->record)
+                     ? "gets no new instances until it has its storage back"
+                     : "gets no new instances until its uplink works again");
     }
 }
 
@@ -369,7 +373,7 @@ msk_watch_storage(const MskRecoveryContext *context, MskJobs *jobs, const MskHos
     for (unsigned i = 0; i < overview->troubled->len; i++) {
         MskHostRecord *record = g_ptr_array_index(overview->troubled, i);
 
-        if (msk_host_record_has_storage_work(record)) {
+        if (msk_host_record_has_storage_work(record) || msk_host_lacks_uplink(record)) {
             watch_host(context, jobs, overview, census, record);
         }
     }

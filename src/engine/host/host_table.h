@@ -58,7 +58,7 @@ MskStoreResult msk_host_table_view(MskHostTable *self, const MskHost *host,
 
 /** msk_host_table_list_failed: @ret: (out) (element-type char *) the names of the hosts that are
  *  taken for dead and were reported within @max_age_us, or that are still to be closed because of
- *  their storage. Returns: DONE, FAILED. */
+ *  their storage or their uplink. Returns: DONE, FAILED. */
 MskStoreResult msk_host_table_list_failed(MskHostTable *self, int64_t max_age_us, GPtrArray **ret,
                                           GError **error);
 

@@ -17,6 +17,7 @@ static const MskRemedyType types[MSK_N_REMEDIES] = {
     [MSK_DO_END_MAINTENANCE] = {"host maintenance", "End maintenance", MSK_FOR_HOST,
                                 .value = "off"},
     [MSK_DO_FORGET_REBOOT] = {"reboot forget", "Forget", .subject = MSK_FOR_HOST},
+    [MSK_DO_DRAIN] = {"host drain", "Drain", .subject = MSK_FOR_HOST},
     [MSK_DO_RETRY_INSTANCE] = {"recovery retry", "Retry now", .subject = MSK_FOR_INSTANCE},
     [MSK_DO_GIVE_UP] = {"instance give-up", "Give up", .subject = MSK_FOR_INSTANCE},
     [MSK_DO_MAKE_ROOM] = {"instance make-room", "Make room", .subject = MSK_FOR_INSTANCE},

@@ -20,6 +20,7 @@ typedef enum {
     MSK_DO_BEGIN_MAINTENANCE,
     MSK_DO_END_MAINTENANCE,
     MSK_DO_FORGET_REBOOT,
+    MSK_DO_DRAIN,
     MSK_DO_RETRY_INSTANCE, /* these three: an instance's UUID */
     MSK_DO_GIVE_UP,
     MSK_DO_MAKE_ROOM,

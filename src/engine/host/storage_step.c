@@ -437,22 +437,29 @@ msk_storage_objection(const MskStorageFacts *facts)
 bool
 msk_storage_may_close(const MskHostRecord *record)
 {
-    return msk_host_is_no_target(record) && !record->wish.maintenance &&
+    return (msk_host_is_no_target(record) || msk_host_lacks_uplink(record)) &&
+           !record->wish.maintenance &&
            (record->host->segment == NULL || record->host->segment->enabled) &&
            (msk_host_is_alive(record) || record->storage.is_cause);
 }
 
-/* The hosts of a common outage lose the storage, and get it back, one by one. The waits keep their
- * services from being changed for that. */
+/* The hosts of a common outage lose the storage or the uplink, and get it back, one by one. The
+ * waits keep their services from being changed for that. */
 MskClosure
 msk_storage_wanted_closure(const MskHostRecord *record, const MskHostSettings *settings,
                            MskRecordTime now)
 {
     const MskHostStorage *storage = &record->storage;
     int64_t steady_us = msk_age_us(msk_later_of(storage->lost_at, storage->back_at), now);
+    int64_t uplink_steady_us = msk_age_us(record->uplink.changed_at, now);
+    bool is_known = (msk_host_is_no_target(record) && steady_us >= MSK_STORAGE_KNOWN_US) ||
+                    (msk_host_lacks_uplink(record) && uplink_steady_us >= MSK_STORAGE_KNOWN_US);
 
-    if (msk_storage_may_close(record) && !settings->dry_run && steady_us >= MSK_STORAGE_KNOWN_US) {
+    if (msk_storage_may_close(record) && !settings->dry_run && is_known) {
         return MSK_HOST_CLOSED;
+    }
+    if (msk_host_lacks_uplink(record) || uplink_steady_us < MSK_STORAGE_RETRY_US) {
+        return storage->closure;
     }
     bool is_well = !msk_host_lacks_storage(record) && !msk_host_is_no_target(record) &&
                    steady_us >= MSK_STORAGE_RETRY_US;

@@ -57,7 +57,8 @@ typedef struct {
  *  not let the host be fenced now. storage_watch.h has the conditions that need the planner. */
 const char *msk_storage_objection(const MskStorageFacts *facts);
 
-/** msk_storage_may_close: whether the engine keeps the scheduler from choosing it, or soon will. */
+/** msk_storage_may_close: whether the engine keeps the scheduler from choosing it, or soon will.
+ *  It does the same for a dead uplink. */
 bool msk_storage_may_close(const MskHostRecord *record);
 
 /** msk_storage_wanted_closure: Returns: OPEN or CLOSED; the present one if nothing is due. */

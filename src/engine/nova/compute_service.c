@@ -14,8 +14,16 @@
 /* nova-compute disables itself with such a reason while it cannot reach libvirt. */
 #define NOVA_REASON_PREFIX "AUTO: "
 #define STORAGE_REASON     "Masakari detected storage failed."
+#define UPLINK_REASON      "Masakari detected a dead uplink."
 #define RESERVED_REASON    "Reserved host of Masakari."
 #define DRAIN_REASON       "Drained by Masakari for planned work."
+
+static bool
+is_closed_for_fault(const MskComputeService *service)
+{
+    return g_strcmp0(service->disabled_reason, STORAGE_REASON) == 0 ||
+           g_strcmp0(service->disabled_reason, UPLINK_REASON) == 0;
+}
 
 static bool
 is_disabled_by_operator(const MskRecoveryContext *context, const MskComputeService *service)
@@ -26,7 +34,7 @@ is_disabled_by_operator(const MskRecoveryContext *context, const MskComputeServi
     return !service->enabled && g_strcmp0(reason, own) != 0 &&
            g_strcmp0(reason, DRAIN_REASON) != 0 &&
            g_strcmp0(reason, context->settings->process_disable_reason) != 0 &&
-           g_strcmp0(reason, STORAGE_REASON) != 0 &&
+           !is_closed_for_fault(service) &&
            (reason == NULL || !g_str_has_prefix(reason, NOVA_REASON_PREFIX));
 }
 
@@ -459,7 +467,7 @@ msk_nova_set_closed(const MskJob *job, const char *host, bool is_closed, GError 
         return is_open;
     }
     /* Nova and the engine end these two by themselves, which would open a drained host. */
-    bool is_temporary = g_strcmp0(service->disabled_reason, STORAGE_REASON) == 0 ||
+    bool is_temporary = is_closed_for_fault(service) ||
                         (service->disabled_reason != NULL &&
                          g_str_has_prefix(service->disabled_reason, NOVA_REASON_PREFIX));
 
@@ -583,23 +591,23 @@ msk_nova_restore(const MskRestoreRequest *request, char **ret_text)
     return MSK_RESTORE_STEP;
 }
 
-/* ---- a host without storage -------------------------------------------------------------- */
+/* ---- a host without storage or uplink ---------------------------------------------------- */
 
 bool
-msk_nova_close_for_storage(const MskJob *job, const char *host, bool is_closed, GError **error)
+msk_nova_close_for_fault(const MskJob *job, const MskHostRecord *host, bool is_closed,
+                         GError **error)
 {
+    const char *reason = msk_host_is_no_target(host) ? STORAGE_REASON : UPLINK_REASON;
     const MskServiceChange change = {.enabled =
                                          is_closed ? MSK_CHANGE_TO_FALSE : MSK_CHANGE_TO_TRUE,
-                                     .disabled_reason = is_closed ? STORAGE_REASON : NULL};
-    g_autoptr(MskComputeService) service =
-        msk_compute_get_service(job->context->compute, NULL, host, MSK_NOVA_COMPUTE, error);
+                                     .disabled_reason = is_closed ? reason : NULL};
+    g_autoptr(MskComputeService) service = msk_compute_get_service(
+        job->context->compute, NULL, host->host->name, MSK_NOVA_COMPUTE, error);
 
     if (service == NULL) {
         return false;
     }
-    bool is_due =
-        is_closed ? service->enabled
-                  : !service->enabled && g_strcmp0(service->disabled_reason, STORAGE_REASON) == 0;
+    bool is_due = is_closed ? service->enabled : !service->enabled && is_closed_for_fault(service);
     MskComputeCall call = msk_job_call(job);
 
     return !is_due || set_service(job->context, &call, service, &change, NULL, error);

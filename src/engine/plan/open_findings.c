@@ -193,6 +193,21 @@ has_storage_again(Records *self, const MskFinding *finding)
     return host == NULL || (!msk_host_lacks_storage(host) && host->storage.blocked_at.us == 0);
 }
 
+/* The finding for most hosts has no host. */
+static bool
+has_uplink_again(Records *self, const MskFinding *finding)
+{
+    for (unsigned i = 0; i < self->overview.troubled->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(self->overview.troubled, i);
+
+        if (host->uplink.dead != NULL &&
+            (finding->host == NULL || g_str_equal(finding->host, host->host->name))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* @uuid: (nullable) NULL for any instance. */
 static bool
 is_none_in_state(Records *self, MskDownState state, const char *uuid)
@@ -240,6 +255,7 @@ static const struct {
     {"storage_lost", has_storage_again},
     {"host_blocklisted", has_storage_again},
     {"storage_failed", have_all_their_storage},
+    {"uplink_dead", has_uplink_again},
     {"instance_undecided", is_decided},
 };
 

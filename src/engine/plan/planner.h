@@ -102,6 +102,7 @@ typedef struct {
     bool is_at_gates;      /* its evacuation has not begun, and may never begin */
     bool must_answer;      /* it is not known to be off, so it may be running any instance */
     bool lacks_storage;    /* so it is no target, whatever the backend says */
+    bool lacks_uplink;     /* the same */
     bool is_unheard;       /* the same; see neighbours.h. Only recoveries set it */
     MskRecordTime lost_at; /* of such a host, or 0 */
     MskWay ways[2];     /* of its recovery; the second is for the instances that the first leaves */

@@ -252,6 +252,7 @@ msk_survey_load_hosts(MskSurvey *self, const MskRecoveryContext *context, GError
         }
         host->is_failed = msk_host_has_waiting_instances(status, overview.now, hold_timeout_us);
         host->lacks_storage = msk_host_is_no_target(status);
+        host->lacks_uplink = msk_host_lacks_uplink(status);
         if (status->storage.is_shared_outage && host->stalled == NULL) {
             host->stalled = g_strdup(status->storage.instances);
         }
@@ -466,8 +467,8 @@ msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **err
         if (host->uuid != NULL && !host->is_in_service) {
             host->drawback = MSK_REASON_ONLY_MAINTENANCE;
         }
-        host->is_usable = host->is_usable && !host->is_draining;
-        host->is_in_service = host->is_in_service && !host->is_draining;
+        host->is_usable = host->is_usable && !host->is_draining && !host->lacks_uplink;
+        host->is_in_service = host->is_in_service && !host->is_draining && !host->lacks_uplink;
         host->is_usable = host->is_usable && !host->lacks_storage && !host->is_unheard;
         host->is_reachable = host->is_reachable && !host->lacks_storage && !host->is_unheard;
     }

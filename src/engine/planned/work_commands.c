@@ -166,6 +166,12 @@ check_records(const Command *command, const MskRecordChange *change, GError **er
                       "Repair the storage, or choose another host",
                       target->host->name);
     }
+    if (closed != NULL && msk_host_lacks_uplink(target)) {
+        return refuse(error,
+                      "%s takes no instance: its uplink %s has no carrier; nothing was changed. "
+                      "Repair the uplink, or choose another host",
+                      target->host->name, target->uplink.dead);
+    }
     return closed == NULL ||
            refuse(
                error,

@@ -27,8 +27,10 @@ find_last_resort(const MskCloud *cloud)
 {
     for (unsigned i = 0; cloud->has_scheduler && i < cloud->hosts->len; i++) {
         const MskTarget *host = g_ptr_array_index(cloud->hosts, i);
+        bool is_to_be_closed = host->lacks_uplink && host->is_reachable && !host->is_disabled;
 
-        if (host->is_usable && !host->is_failed && host->drawback != MSK_REASON_NONE) {
+        if (!host->is_failed &&
+            (is_to_be_closed || (host->is_usable && host->drawback != MSK_REASON_NONE))) {
             return host;
         }
     }
@@ -41,6 +43,7 @@ describe_closed(const MskTarget *host)
     return host->obstacle == MSK_REASON_MAINTENANCE ? "is on maintenance"
            : host->is_draining                      ? "is being drained"
            : host->lacks_storage                    ? "does not reach its storage"
+           : host->lacks_uplink                     ? "has a dead uplink"
            : host->is_disabled                      ? "is disabled in Nova"
            : host->uuid == NULL                     ? "is down in Nova"
            : host->is_in_service && !host->is_reachable
@@ -340,7 +343,9 @@ msk_check_scheduler(const MskRecoveryContext *context, GError **error)
         return false;
     }
     for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
-        is_all_in_service &= ((const MskTarget *) survey->cloud.hosts->pdata[i])->is_in_service;
+        const MskTarget *one = g_ptr_array_index(survey->cloud.hosts, i);
+
+        is_all_in_service &= one->is_in_service && !one->lacks_uplink;
     }
     if (is_all_in_service) {
         return true;

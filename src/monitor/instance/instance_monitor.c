@@ -16,6 +16,7 @@
 #include "monitor/instance/storage_watch.h"
 #include "monitor/storage/storage_map.h"
 #include "monitor/storage/storage_monitor.h"
+#include "monitor/uplink/uplink_monitor.h"
 #include "system/qemu_process.h"
 #include "system/systemd_unit.h"
 
@@ -52,6 +53,7 @@ typedef struct {
     MskStorageWatch *storage;        /* NULL for --check */
     MskStorageMonitor *probes;       /* (nullable) */
     MskHeartbeatWriter *heartbeat;   /* (nullable) */
+    MskUplinkMonitor *uplinks;       /* (nullable) */
     MskRestrictionLog *restrictions; /* NULL for --check */
     MskWorker *uuid_reader;          /* NULL for --check */
     char *system_uuid;               /* (nullable) */
@@ -662,6 +664,7 @@ describe(void *watch, MskCheckIn *check_in)
     check_in->system_uuid = g_strdup(self->system_uuid);
     check_in->storage = msk_storage_monitor_report(self->probes);
     check_in->heartbeat = msk_heartbeat_writer_report(self->heartbeat);
+    msk_uplink_monitor_describe(self->uplinks, check_in);
     msk_run_list_describe(self->runs, check_in);
     check_in->are_runs_complete =
         self->list_due_mono_us == 0 && problem == NULL && !self->is_host_stopping;
@@ -842,6 +845,12 @@ find_probes_mistake(const MskConfig *config)
     return NULL;
 }
 
+static void
+on_uplink_verdict(MskUplink verdict, void *data)
+{
+    msk_heartbeat_writer_set_uplink(((const InstanceMonitor *) data)->heartbeat, verdict);
+}
+
 static void *
 start(MskMonitor *monitor, MskConfig *config, GError **error)
 {
@@ -850,6 +859,7 @@ start(MskMonitor *monitor, MskConfig *config, GError **error)
 
     self->heartbeat = msk_heartbeat_writer_new(monitor, config, self->libvirt);
     self->probes = msk_storage_monitor_new(monitor, config, self->heartbeat);
+    self->uplinks = msk_uplink_monitor_new(monitor, config, on_uplink_verdict, self);
     self->uuid_reader = msk_worker_new("system uuid");
     self->probes_mistake = find_probes_mistake(config);
     self->list_due_mono_us = g_get_monotonic_time() + (int64_t) FIRST_LIST_S * G_USEC_PER_SEC;
@@ -884,6 +894,7 @@ free_watch(void *watch)
     msk_worker_free(self->uuid_reader);
     g_free(self->system_uuid);
     msk_restriction_log_free(self->restrictions);
+    msk_uplink_monitor_free(self->uplinks);
     msk_storage_monitor_free(self->probes);
     msk_heartbeat_writer_free(self->heartbeat);
     msk_storage_watch_free(self->storage);
@@ -924,7 +935,7 @@ check(MskConfig *config, GError **error)
     free_watch(self);
     if (state.is_listed) {
         g_clear_error(&state.error);
-        return true;
+        return msk_uplink_monitor_check(config, state_dir, error);
     }
     g_propagate_error(error, state.error);
     return false;

@@ -66,6 +66,39 @@ static const MskOption options[] = {
              "every 2 s. The engine reads it to tell a host that has only lost its management "
              "network from a dead one. The pool is the first one in 'probes', or else one that a "
              "domain uses. A host without a pool writes nothing."},
+    {.group = "uplink",
+     .name = "enabled",
+     .type = MSK_OPTION_BOOL,
+     .initial = "true",
+     .own = true,
+     .help = "Whether the instance monitor watches the carrier of the bonds and NICs through which "
+             "the traffic of the instances leaves the host."},
+    {.group = "uplink",
+     .name = "interfaces",
+     .type = MSK_OPTION_LIST,
+     .initial = "",
+     .own = true,
+     .help = "The uplinks of the instances, in place of those that the monitor finds, such as "
+             "bond1,br-vlan. Name all of them. Each has to work. A bridge stands for its bonds and "
+             "NICs, of which one has to work."},
+    {.group = "uplink",
+     .name = "down_timeout",
+     .type = MSK_OPTION_INT,
+     .initial = "15",
+     .unit = "seconds",
+     .has_bounds = true,
+     .min = 1,
+     .max = 3600,
+     .own = true,
+     .help = "An uplink is dead when it has been without a carrier for this long."},
+    {.group = "uplink",
+     .name = "ovsdb_connection",
+     .type = MSK_OPTION_LIST,
+     .initial = "unix:/run/openvswitch/db.sock,tcp:127.0.0.1:6640",
+     .own = true,
+     .help = "Where the monitor reads the bridges of Open vSwitch, if that runs on the host. The "
+             "first address that answers is used. The socket is usually root's; Nova uses the TCP "
+             "port."},
 };
 
 void

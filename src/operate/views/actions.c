@@ -76,6 +76,9 @@ msk_finding_actions_json(const MskFinding *finding)
         msk_json_push(all, describe(MSK_DO_RETURN, host));
     } else if (host != NULL && msk_finding_is(finding, MSK_FOUND_DEVICE_SUSPECT)) {
         msk_json_push(all, describe(MSK_DO_RELEASE, host));
+    } else if (host != NULL && msk_finding_is(finding, MSK_FOUND_UPLINK_DEAD) &&
+               finding->level == MSK_FINDING_PROBLEM) { /* otherwise it is out of service */
+        msk_json_push(all, describe(MSK_DO_DRAIN, host));
     } else if (msk_finding_is(finding, MSK_FOUND_SOURCE_MISSING)) {
         msk_json_push(all, describe(MSK_DO_FOLLOW, finding->segment));
         msk_json_push(all, describe(MSK_DO_UNFOLLOW, finding->segment));

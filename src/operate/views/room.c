@@ -88,6 +88,9 @@ find_closure(const MskTarget *host)
     if (host->lacks_storage) {
         return "it does not reach its storage";
     }
+    if (host->lacks_uplink) {
+        return "it has a dead uplink";
+    }
     if (host->uuid != NULL && !host->is_in_service) {
         return "it is not in service";
     }

@@ -190,7 +190,7 @@ describe_host(const MskHostsView *view, const MskHostRecord *record, const MskNe
     const MskProtection *one = g_hash_table_lookup(view->protection.of_host, host->uuid);
     g_autofree char *failure_id = msk_host_failure_id(record);
 
-    return json_pack("{s:o, s:s, s:b, s:b, s:b, s:b, s:b, s:s?, s:s?, s:i, s:o?, s:o?, s:o?}",
+    return json_pack("{s:o, s:s, s:b, s:b, s:b, s:b, s:b, s:s?, s:s?, s:i, s:o?, s:o?, s:o?, s:b}",
                      "name", msk_json_text(host->name), "state",
                      msk_host_state_name(msk_host_record_shown_state(record)), "reserved",
                      host->reserved, "missing", !msk_host_is_alive(record), "isolated",
@@ -201,7 +201,8 @@ describe_host(const MskHostsView *view, const MskHostRecord *record, const MskNe
                      "down", down != NULL ? down->instances->len : 0, "instances",
                      one != NULL ? json_integer(msk_protection_total(one)) : NULL, "protected",
                      one != NULL ? json_integer(one->n_protected) : NULL, "unprotected",
-                     one != NULL ? json_integer(one->n_unprotected) : NULL);
+                     one != NULL ? json_integer(one->n_unprotected) : NULL, "uplink_dead",
+                     record->uplink.dead != NULL);
 }
 
 static int

@@ -179,8 +179,9 @@ add_hosts(GString *out, const MskHostsView *self)
             !msk_host_is_alive(status) &&
                     !msk_host_state_is_failed(msk_host_record_shown_state(status))
                 ? (msk_host_is_serviced(status) ? "  (shut down)" : "  (missing)")
-            : msk_hosts_view_lacks_heartbeat(self, status) ? "  (no heartbeat)"
-                                                           : "");
+            : msk_hosts_view_lacks_heartbeat(self, status)             ? "  (no heartbeat)"
+            : status->uplink.dead != NULL && msk_host_is_alive(status) ? "  (uplink dead)"
+                                                                       : "");
         g_autofree char *storage = msk_host_storage_text(status);
 
         if (msk_hosts_view_lacks_heartbeat(self, status)) {

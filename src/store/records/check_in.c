@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/text.h"
 
 /* The year 9999, which leaves room to calculate with any time. */
 #define MAX_TIME_S INT64_C(253402300799)
@@ -55,6 +56,9 @@ static const char *const devices_names[MSK_N_DEVICES_STATES] = {
     [MSK_DEVICES_FAIL] = "fail",           [MSK_DEVICES_DISAGREE] = "disagree",
     [MSK_DEVICES_SHARED] = "shared",
 };
+
+static const char *const uplink_names[] = {
+    [MSK_UPLINK_UNKNOWN] = "unknown", [MSK_UPLINK_WORKS] = "works", [MSK_UPLINK_DEAD] = "dead"};
 
 const char *
 msk_sender_kind_name(MskSenderKind kind)
@@ -149,6 +153,12 @@ clear_run(void *data)
     g_free(((MskReportedRun *) data)->uuid);
 }
 
+static void
+clear_uplink(void *data)
+{
+    g_free(((MskReportedUplink *) data)->name);
+}
+
 static GArray *
 new_list(size_t size_bytes, GDestroyNotify clear)
 {
@@ -174,6 +184,7 @@ msk_check_in_new(MskSenderKind kind, const char *hostname, const char *machine, 
     self->certificates = new_list(sizeof(MskCertificateEnd), clear_certificate);
     self->hosts = new_list(sizeof(MskWatchedHost), clear_host);
     self->runs = new_list(sizeof(MskReportedRun), clear_run);
+    self->uplinks = new_list(sizeof(MskReportedUplink), clear_uplink);
     return self;
 }
 
@@ -195,6 +206,7 @@ msk_check_in_free(MskCheckIn *self)
     g_array_unref(self->certificates);
     g_array_unref(self->hosts);
     g_array_unref(self->runs);
+    g_array_unref(self->uplinks);
     msk_storage_report_free(self->storage);
     g_free(self);
 }
@@ -265,6 +277,31 @@ msk_check_in_add_run(MskCheckIn *self, const char *uuid, MskRun run)
     MskReportedRun reported = {g_ascii_strdown(uuid, -1), run};
 
     g_array_append_val(self->runs, reported);
+}
+
+void
+msk_check_in_add_uplink(MskCheckIn *self, const char *name, MskUplink state)
+{
+    if (self->uplinks->len < MSK_MAX_UPLINKS && msk_check_in_is_name(name, MSK_MAX_NAME_BYTES)) {
+        MskReportedUplink uplink = {g_strdup(name), state};
+
+        g_array_append_val(self->uplinks, uplink);
+    }
+}
+
+char *
+msk_check_in_dead_uplinks(const MskCheckIn *self)
+{
+    g_autoptr(GString) text = g_string_new(NULL);
+
+    for (unsigned i = 0; i < self->uplinks->len; i++) {
+        const MskReportedUplink *one = &g_array_index(self->uplinks, MskReportedUplink, i);
+
+        if (one->state == MSK_UPLINK_DEAD) {
+            g_string_append_printf(text, "%s%s", text->len > 0 ? ", " : "", one->name);
+        }
+    }
+    return text->len > 0 ? msk_printable(text->str) : NULL;
 }
 
 const MskProblem *
@@ -365,6 +402,12 @@ msk_check_in_to_json(const MskCheckIn *self)
                          (json_int_t) one->run.number, "state", msk_run_state_name(one->run.state),
                          "domain_id", one->run.domain_id, "at_us",
                          (json_int_t) one->run.changed_at.wall_us));
+    }
+    for (unsigned i = 0; i < self->uplinks->len; i++) {
+        const MskReportedUplink *one = &g_array_index(self->uplinks, MskReportedUplink, i);
+
+        append(all, "uplinks",
+               json_pack("{s:s, s:s}", "name", one->name, "state", uplink_names[one->state]));
     }
     set(all, "runs_complete", flag(self->runs != NULL && self->are_runs_complete));
     set(all, MSK_HEARTBEAT_KEY, msk_heartbeat_report_to_json(&self->heartbeat));
@@ -593,6 +636,19 @@ read_runs(MskCheckIn *self, const json_t *list, GError **error)
                               "state, domain_id and at_us");
 }
 
+/* A check-in is a sign of life, which a strange name of an interface must not cost. */
+static void
+read_uplinks(MskCheckIn *self, const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *one = json_array_get(list, i);
+
+        msk_check_in_add_uplink(self, text_of(one, "name"),
+                                (MskUplink) index_of(uplink_names, G_N_ELEMENTS(uplink_names),
+                                                     text_of(one, "state"), MSK_UPLINK_UNKNOWN));
+    }
+}
+
 static bool
 read_storage(MskCheckIn *self, const json_t *object, GError **error)
 {
@@ -638,6 +694,7 @@ msk_check_in_parse(const json_t *object, GError **error)
     }
     if (kind == MSK_SENDER_INSTANCE_MONITOR) {
         self->heartbeat = msk_heartbeat_report_parse(json_object_get(object, MSK_HEARTBEAT_KEY));
+        read_uplinks(self, json_object_get(object, "uplinks"));
     }
     if (kind == MSK_SENDER_HOST_MONITOR) {
         self->corosync =

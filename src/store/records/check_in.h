@@ -15,13 +15,15 @@
  *                                "lone_bmc": b, "cause": s}]},
  *    "runs":         [{"uuid": s, "number": n, "state": "running", "domain_id": n, "at_us": n}],
  *    "runs_complete": b,
+ *    "uplinks":      [{"name": s, "state": "dead"}],
  *    "storage_heartbeat": {...},                  as in storage_heartbeat.h
  *    "storages": [...], "instances": [...]}       as in storage_report.h
  *
  * The first six keys are required. Unknown keys are ignored at every level, so a later release can
  * add its own. A run that is not listed stays as it was last reported, unless the boot is new or
  * the list is complete. An unknown kind of problem counts as "limited", and an unknown word for the
- * devices as "unknown". Causes and remedies are cut to 400 bytes.
+ * devices or an uplink as "unknown". An uplink without a valid name is left out. Causes and
+ * remedies are cut to 400 bytes.
  *
  * Plain data and pure functions; the owner of a struct owns its strings.
  */
@@ -32,6 +34,7 @@
 
 #define MSK_MAX_PROBLEMS     16
 #define MSK_MAX_CERTIFICATES 8
+#define MSK_MAX_UPLINKS      16
 #define MSK_MAX_CLUSTER_HOSTS                                                                      \
     1000                       /* so that a check-in fits into a request of the default size       \
                                 */
@@ -128,6 +131,12 @@ typedef struct {
     MskRun run;
 } MskReportedRun;
 
+/* The bonds or NICs that guests use; see monitor/uplink/uplink_map.h. */
+typedef struct {
+    char *name;
+    MskUplink state;
+} MskReportedUplink;
+
 typedef struct {
     MskSenderKind kind;
     char *hostname;          /* [DEFAULT] hostname; of an API its host name and port */
@@ -163,6 +172,7 @@ typedef struct {
     bool are_runs_complete;    /* no other instance runs on the host */
     MskStorageReport *storage; /* (nullable) */
     MskHeartbeatReport heartbeat;
+    GArray *uplinks; /* MskReportedUplink */
 } MskCheckIn;
 
 /** msk_check_in_new: Returns: (transfer full) with the usual interval of @kind, and counter 0. */
@@ -176,6 +186,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskCheckIn, msk_check_in_free)
 void msk_check_in_add_problem(MskCheckIn *self, MskProblemKind kind, const char *cause,
                               const char *remedy);
 void msk_check_in_add_certificate(MskCheckIn *self, const char *name, MskWallTime expires_at);
+void msk_check_in_add_uplink(MskCheckIn *self, const char *name, MskUplink state);
 /** msk_check_in_add_host: @host: its host_uuid is ignored. */
 void msk_check_in_add_host(MskCheckIn *self, const MskWatchedHost *host);
 
@@ -184,6 +195,9 @@ void msk_check_in_add_run(MskCheckIn *self, const char *uuid, MskRun run);
 
 /** msk_check_in_problem: Returns: (nullable) (owned by @self) the first one of that kind. */
 const MskProblem *msk_check_in_problem(const MskCheckIn *self, MskProblemKind kind);
+
+/** msk_check_in_dead_uplinks: Returns: (transfer full) (nullable) their names, as one text. */
+char *msk_check_in_dead_uplinks(const MskCheckIn *self);
 
 /* These return (static) the words of the JSON. */
 const char *msk_sender_kind_name(MskSenderKind kind);

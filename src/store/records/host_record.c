@@ -84,6 +84,12 @@ msk_host_lacks_storage(const MskHostRecord *self)
 }
 
 bool
+msk_host_lacks_uplink(const MskHostRecord *self)
+{
+    return self->uplink.dead != NULL && !self->uplink.is_common;
+}
+
+bool
 msk_host_is_no_target(const MskHostRecord *self)
 {
     return (msk_host_lacks_storage(self) && !self->storage.is_shared_outage) ||
@@ -297,6 +303,7 @@ msk_host_record_copy(const MskHostRecord *self)
     copy->storage.instances = g_strdup(self->storage.instances);
     copy->storage.wait_reason = g_strdup(self->storage.wait_reason);
     copy->storage.cut_off = g_strdup(self->storage.cut_off);
+    copy->uplink.dead = g_strdup(self->uplink.dead);
     copy->cause = g_strdup(self->cause);
     copy->notification_uuid = g_strdup(self->notification_uuid);
     copy->failure = g_strdup(self->failure);
@@ -319,6 +326,7 @@ msk_host_record_free(MskHostRecord *self)
     g_free(self->storage.instances);
     g_free(self->storage.wait_reason);
     g_free(self->storage.cut_off);
+    g_free(self->uplink.dead);
     g_free(self->cause);
     g_free(self->notification_uuid);
     g_free(self->failure);

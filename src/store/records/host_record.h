@@ -136,6 +136,13 @@ typedef struct {
     char *cut_off;               /* (nullable) what is blocked, while that is the only proof */
 } MskHostStorage;
 
+/* From the last check-in of its instance monitor; see dead_uplinks.h. */
+typedef struct {
+    char *dead;               /* (nullable) the names of its guests' uplinks that have no carrier */
+    bool is_common;           /* most hosts of its segment have such a one */
+    MskRecordTime changed_at; /* when either began or ended */
+} MskHostUplink;
+
 typedef struct {
     MskHost *host;    /* with its segment */
     bool is_stored;   /* otherwise all of this follows from the table hosts */
@@ -146,6 +153,7 @@ typedef struct {
     MskHostEvidence evidence;
     MskHostPower power;
     MskHostStorage storage;
+    MskHostUplink uplink;
 
     MskHostState state;
     MskRecordTime since;         /* of the state that is shown */
@@ -195,6 +203,9 @@ bool msk_host_lacks_storage(const MskHostRecord *self);
 
 /** msk_host_is_no_target: whether it cannot reach a storage that other hosts can. */
 bool msk_host_is_no_target(const MskHostRecord *self);
+
+/** msk_host_lacks_uplink: whether it takes no instances because of a dead uplink. */
+bool msk_host_lacks_uplink(const MskHostRecord *self);
 
 /** msk_host_outage_hit: whether the instance had a disk on a storage that was lost last. */
 bool msk_host_outage_hit(const MskHostRecord *self, const char *instance_uuid);

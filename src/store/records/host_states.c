@@ -102,6 +102,10 @@ static const MskFieldColumn columns[] = {
     {"blocked_at", MSK_FIELD(Row, record.storage.blocked_at.us)},
     {"lifting_until", MSK_FIELD(Row, record.storage.lifting_until.us)},
     {"cut_off", MSK_FIELD(Row, record.storage.cut_off), .fit = MSK_DB_AS_PROSE},
+    /* Its guests' uplinks */
+    {"dead_uplinks", MSK_FIELD(Row, record.uplink.dead), .fit = MSK_DB_AS_PROSE},
+    {"is_uplink_common", MSK_FIELD(Row, record.uplink.is_common)},
+    {"uplink_changed_at", MSK_FIELD(Row, record.uplink.changed_at.us)},
     /* Its power */
     {"missed_at", MSK_FIELD(Row, record.power.missed_at.us)},
     {"lost_with", MSK_FIELD(Row, record.power.lost_with), .fit = MSK_DB_AS_PROSE},
@@ -459,7 +463,7 @@ row_of(const MskHostRecord *self)
         .fence_wish = fence_wish_names[self->wish.fence],
         .shown_maintenance = self->host->on_maintenance,
         .is_watched = !msk_host_record_is_at_rest(self) || msk_host_record_has_storage_work(self) ||
-                      self->power.victim != NULL,
+                      self->power.victim != NULL || self->uplink.dead != NULL,
     };
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/host_name.h"
+#include "store/records/dead_uplinks.h"
 #include "store/records/monitor_rows.h"
 #include "store/records/record_rows.h"
 
@@ -194,6 +195,19 @@ typedef struct {
     const MskEvent *event; /* (nullable) */
 } Forget;
 
+/* Without its monitor, nothing would ever say that the uplinks work again. */
+static bool
+forget_uplinks(MskDb *db, const Forget *self, const char *host_uuid, GError **error)
+{
+    MskRecordClock clock;
+
+    return host_uuid == NULL ||
+           (self->kind != MSK_SENDER_INSTANCE_MONITOR && self->kind != MSK_N_SENDER_KINDS) ||
+           (msk_record_clock_read(db, &clock, error) &&
+            msk_store_write_dead_uplinks(db, &clock, host_uuid, NULL, error) &&
+            msk_record_clock_save(db, &clock, error));
+}
+
 static MskStoreResult
 forget_work(MskDb *db, void *data, GError **error)
 {
@@ -208,7 +222,7 @@ forget_work(MskDb *db, void *data, GError **error)
         READ_SENDERS(db, " WHERE (m.hostname = ? OR m.host_uuid = ?) AND m.kind LIKE ?", error,
                      MSK_DB_T(self->name), MSK_DB_T(host.uuid), MSK_DB_T(kind));
 
-    return remove_senders(db, rows, error) &&
+    return remove_senders(db, rows, error) && forget_uplinks(db, self, host.uuid, error) &&
                    (self->event == NULL || msk_store_write_event(db, self->event, error))
                ? msk_store_result_of((int) rows->len)
                : MSK_STORE_FAILED;
@@ -307,6 +321,7 @@ typedef struct {
     bool has_its_report; /* the host's storage report follows its stamp, and is settled */
     bool has_its_uuid;   /* the machine's UUID is stored; an API of 0.5.0 has ignored it */
     bool has_heartbeat;  /* in the stored check-in; an API of 0.6.0 has ignored it */
+    bool has_uplinks;    /* the host's record has the dead ones that it names */
     MskNamedHost host;
     GPtrArray *obsolete; /* (nullable) MskSenderRow: those that it replaces */
     MskCheckInAnswer answer;
@@ -337,10 +352,10 @@ note_clock(Arrival *self, int64_t wall_us)
 static bool
 read_last(MskDb *db, Arrival *self, GError **error)
 {
-    enum { HOST_NAME, SYSTEM_UUID, HAS_HEARTBEAT, HAS_ITS_REPORT, AHEAD, NOW };
+    enum { HOST_NAME, DEAD_UPLINKS, SYSTEM_UUID, HAS_HEARTBEAT, HAS_ITS_REPORT, AHEAD, NOW };
     const MskCheckIn *check_in = self->check_in;
     g_autofree char *rest = g_strconcat(
-        ", h.name, u.system_uuid, " MSK_HAS_HEARTBEAT
+        ", h.name, t.dead_uplinks, u.system_uuid, " MSK_HAS_HEARTBEAT
         ", r.stamp_id = m.id AND " MSK_REPORT_IS_SETTLED ", " MSK_SELECT_CLOCK_AHEAD ", ",
         db->driver->now != NULL ? db->driver->now : "NULL",
         MSK_FROM_SENDERS " LEFT JOIN hosts h ON h.uuid = m.host_uuid AND h.deleted = 0 "
@@ -365,6 +380,10 @@ read_last(MskDb *db, Arrival *self, GError **error)
     msk_named_host_clear(&self->host);
     self->has_its_report = found > 0 && msk_db_int(row, next + HAS_ITS_REPORT) != 0;
     self->has_heartbeat = found > 0 && msk_db_int(row, next + HAS_HEARTBEAT) != 0;
+    g_autofree char *dead = msk_check_in_dead_uplinks(check_in);
+
+    self->has_uplinks = check_in->kind != MSK_SENDER_INSTANCE_MONITOR ||
+                        (found > 0 && g_strcmp0(msk_db_text(row, next + DEAD_UPLINKS), dead) == 0);
     self->has_its_uuid =
         found > 0 && g_strcmp0(msk_db_text(row, next + SYSTEM_UUID), check_in->system_uuid) == 0;
     if (found < 0 || (wall_us == 0 && !db->driver->now_us(db, &wall_us, error))) {
@@ -459,6 +478,7 @@ judge_work(MskDb *db, void *data, GError **error)
         (!has_same_host || last->is_foreign != is_foreign ||
          g_strcmp0(last->scope, self->check_in->scope) != 0 ||
          self->has_heartbeat != self->check_in->heartbeat.is_enabled ||
+         (!self->has_uplinks && self->host.uuid != NULL && !is_foreign) ||
          (has_report && !self->has_its_report) || (has_uuid && !self->has_its_uuid))) {
         answer->effect = MSK_CHECK_IN_STORED;
     }
@@ -612,6 +632,17 @@ write_system_uuid(MskDb *db, const Arrival *self, GError **error)
 }
 
 static bool
+write_uplinks(MskDb *db, const Arrival *self, MskRecordClock *clock, GError **error)
+{
+    g_autofree char *dead = msk_check_in_dead_uplinks(self->check_in);
+    bool is_stored = self->has_uplinks && self->last != NULL &&
+                     g_strcmp0(self->last->host_uuid, self->host.uuid) == 0;
+
+    return self->check_in->kind != MSK_SENDER_INSTANCE_MONITOR || is_stored ||
+           msk_store_write_dead_uplinks(db, clock, self->host.uuid, dead, error);
+}
+
+static bool
 write_change(MskDb *db, Arrival *self, MskRecordClock *clock, GError **error)
 {
     MskCheckIn *check_in = self->check_in;
@@ -631,6 +662,7 @@ write_change(MskDb *db, Arrival *self, MskRecordClock *clock, GError **error)
            write_sender(db, self, *id, clock->now, error) &&
            (check_in->kind != MSK_SENDER_HOST_MONITOR || write_view(db, self, *id, error)) &&
            (!is_of_host || write_system_uuid(db, self, error)) &&
+           (!is_of_host || write_uplinks(db, self, clock, error)) &&
            (!is_of_host || msk_store_write_runs(db, self->host.uuid, check_in,
                                                 has_booted_since_runs(self), clock, error)) &&
            (!has_report ||

@@ -17,6 +17,7 @@ from kit.servers.bmc import Bmc, Chassis
 
 BOOT_S = 10
 RESTART_S = 5
+UPLINK = "tenant0"
 # A Pacemaker that panics writes to sysrq-trigger, which would reboot the machine of the tests.
 # With a default route, each fence agent would wait 10 s for a name server.
 BOOT_SCRIPT = """
@@ -134,9 +135,13 @@ class Machine:
         script = BOOT_SCRIPT.format(disk=self.disk, address=self.address, gateway=network.CORE,
                                     bmcs=network.BMC_NETWORK)
         self.host.run(["sh", "-ec", script + self.boot_script])
+        self._plug_in()
         self.start(*self.services)
         self.is_running = True
         self._boot_at = None
+
+    def _plug_in(self) -> None:
+        """Adds the further interfaces of this boot."""
 
     # -- services
 
@@ -200,6 +205,16 @@ class ComputeHost(Machine):
         self._timeline.note(f"the BMC of {self.name} {'works' if answers else 'fails'}")
         self.bmc_answers = answers
         network.ip(f"address {'add' if answers else 'delete'} {self.bmc.address}/32 dev lo")
+
+    def _plug_in(self) -> None:
+        network.ip(f"link add t-{self._port} up type veth peer name {UPLINK}"
+                   f" netns {self.host.init_pid}")
+        self.host.run(["ip", "link", "set", UPLINK, "up"])
+
+    def connect_uplink(self, is_connected: bool) -> None:
+        """Turns the switch port for its instances on or off, until its next boot."""
+        self._timeline.note(f"the uplink of {self.name} is {'up' if is_connected else 'down'}")
+        network.set_link(f"t-{self._port}", is_connected)
 
     def freeze(self) -> None:
         with self._lock:

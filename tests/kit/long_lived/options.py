@@ -8,7 +8,7 @@ import typing
 
 from kit.long_lived import network
 from kit.long_lived.cloud import MONITOR_ACCOUNT, Cloud
-from kit.long_lived.machine import ComputeHost, Machine
+from kit.long_lived.machine import UPLINK, ComputeHost, Machine
 from kit.long_lived.modes import ENGINE_FENCES, Mode
 from kit.servers import bmc
 
@@ -53,6 +53,7 @@ def monitors(mode: Mode, machine: ComputeHost, cloud: Cloud) -> Options:
         "api": {**_login(cloud, MONITOR_ACCOUNT, MONITOR_ACCOUNT), "region": "RegionOne",
                 "api_interface": "internal"},
         "libvirt": {"connection_uri": machine.hypervisor.uri},
+        "uplink": {"interfaces": UPLINK},  # the modelled instances have no ports to begin at
         "host": host[mode],
     }
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The management network fails, while the hosts and their instances keep running."""
+"""A network fails, while the hosts and their instances keep running."""
 import typing
 
 from kit.long_lived.judge import Fault
@@ -61,6 +61,25 @@ def cable_breaks(scene: Scene) -> None:
     with scene.judge.admitting([machine]):
         machine.connect(False)
         scene.wait_for_state(machine, "down")
+
+
+@event(hosts=1, needs_green=True)
+def uplink_breaks(scene: Scene) -> None:
+    """The instances of one host lose their network, and it is drained until the repair."""
+    machine = scene.host()
+    machine.connect_uplink(False)
+
+    def offers() -> list[str]:
+        return [action["command"] for finding in scene.site.shown(machine)["findings"]
+                if finding["name"] == "uplink_dead" for action in finding["actions"]]
+
+    scene.judge.wait("the offer of a drain", lambda: offers() == ["host drain"])
+    scene.judge.wait("Nova to avoid the host", lambda: not scene.cloud.hosts[machine.name].enabled)
+    scene.site.manage(f"host drain {machine.name}")
+    machine.connect_uplink(True)
+    scene.judge.wait("the repair to be seen",
+                     lambda: not scene.site.shown(machine)["uplink"]["dead"])
+    scene.runbook.take_back(machine)
 
 
 @event(hosts=1, modes=ENGINE_FENCES, in_each_mode=True)
