@@ -21,7 +21,7 @@ SANITIZER_ENV = {
     "G_SLICE": "always-malloc",
 }
 # The latest release, 0.5.0. All of its files have passed `analysis-full`.
-ANALYZED = "e18592122fb663b44c64770db7f73600923b29ba"
+ANALYZED = "54a23a0e28b3e5fe2d10aa86817a8c4162fd99bc"
 NOT_FULL = ["-m", "not full"]
 OUTAGES = "tests/ceph/test_outages.py"
 WITHOUT_CLUSTER = "tests/chain/test_without_cluster.py"  # it has a chain of its own

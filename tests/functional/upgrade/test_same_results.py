@@ -18,31 +18,7 @@ pytestmark = [pytest.mark.plain_build, only(released.LATEST)]
 
 # The wrong results of that release by situation, each with the differences that correct it. The
 # changelog has them under "Corrected behavior".
-HELD_FORECAST = {
-    "what-if said that no instance of a held host would come back":
-    r"^(held|fencing): what-if .*\.(outcome: 'stays'|target: None|reason: 'held'|text: |why: "
-    r"|protected: False)"}
-UNCOUNTED = {
-    "the stored views counted 0 instances down on a host that waits, and named none":
-    r"^(held|fencing|no storage|failed|given up): GET .*"
-    r"((instances_down|down\.instances|\.down): 0 is now [12]"
-    r"|(hosts_not_counted|estimated): . is now 0|\.instances\[(\w+\] is new|\] is gone))$"}
-CORRECTIONS = {
-    "evacuation": {
-        **HELD_FORECAST, **UNCOUNTED,
-        "a pause was missing among the findings that break the protection":
-        r"^held: (instances|what-if) .*findings\[recovery_paused\] is new"},
-    "stuck device": {
-        **HELD_FORECAST, **UNCOUNTED,
-        "host fence refused a missing host": r"^host fence cmp1 --yes\.exit: 1 is now 0",
-        "confirm-off was accepted for a host whose device says that it is on":
-        r"^host confirm-off cmp1 --yes\.exit: 0 is now 1"},
-    "no room": UNCOUNTED,
-    "storage": UNCOUNTED,
-    "without_a_cluster": {
-        "doctor advised a site without a cluster to check its quorum":
-        r"doctor\.others\.SKIPPED quorum is gone"},
-}
+CORRECTIONS = {}
 
 # A file for each host that is off, and for each whose device refuses to switch.
 AGENT = """#!/bin/sh
