@@ -18,7 +18,12 @@ pytestmark = [pytest.mark.plain_build, only(released.LATEST)]
 
 # The wrong results of that release by situation, each with the differences that correct it. The
 # changelog has them under "Corrected behavior".
-CORRECTIONS = {}
+HAS_POWER = {
+    "the instances of a waiting host were called down, although its device says that it is on":
+    r"^alert finding_opened recovery_held\.input\.not_running is gone"
+    r"|^(held|fencing): GET summary\.json\.(down\.unreachable: 0 is now"
+    r"|incidents\[\]\.(sentences\[\d instances? (is|are) (down|unreachable)|counts\.(down|unreachable):))"}
+CORRECTIONS = {"evacuation": HAS_POWER, "stuck device": HAS_POWER}
 
 # A file for each host that is off, and for each whose device refuses to switch.
 AGENT = """#!/bin/sh
@@ -163,8 +168,8 @@ def test_a_host_cannot_be_fenced(release):
         both.compare_views("fencing")
         both.post("hosts/cmp1/confirm-off", dry_run=True)
         both.manage("host confirm-off cmp1", 1)
-        both.manage("host fence cmp1 --yes", 1)
-        both.manage("host confirm-off cmp1 --yes")
+        both.manage("host fence cmp1 --yes")
+        both.manage("host confirm-off cmp1 --yes", 1)
 
 
 def test_a_crash_a_dead_service_and_a_false_alarm(release):
