@@ -332,7 +332,6 @@ msk_view_summary(const MskViewQuery *query, GError **error)
         {"protection", describe_protection(&view)},
         {"findings", count_findings(findings.findings)},
         {"states", states},
-        {"shown_states", msk_hosts_view_shown_states(&view)},
         {"segments", describe_segments(&view, segments, sources, &needs)},
         {"pauses", msk_pauses_json(view.overview.pauses)},
         {"work", work},
@@ -340,6 +339,7 @@ msk_view_summary(const MskViewQuery *query, GError **error)
         {"recoveries", json_integer(totals.n_results[MSK_ENTRY_NEEDS_OPERATOR] +
                                     totals.n_results[MSK_ENTRY_OPEN])},
         {"incidents", describe_incidents(situation)},
+        {"shown_states", msk_hosts_view_shown_states(&view)},
     };
 
     return msk_json_object(members, G_N_ELEMENTS(members));
