@@ -10,6 +10,9 @@
 #define LOG_NAME "masakari.host.corosync"
 #include "base/log.h"
 
+/* Corosync compares a tracked statistic with its last value every 1.5 s. */
+#define GATHERS_KEY "stats.srp.gather_entered"
+
 enum { RETRY_S = 2, MAX_TEXT = 1000 };
 
 struct MskCorosync {
@@ -24,6 +27,8 @@ struct MskCorosync {
     unsigned quorum_source;
     cpg_handle_t cpg; /* valid while cpg_source is not 0 */
     unsigned cpg_source;
+    cmap_handle_t stats; /* valid while stats_source is not 0 */
+    unsigned stats_source;
 
     bool is_quorate;
     GArray *members; /* of uint32_t, the numbers of the hosts */
@@ -106,6 +111,24 @@ on_group(cpg_handle_t handle, const struct cpg_name *group, const struct cpg_add
     }
 }
 
+static void
+on_gather(G_GNUC_UNUSED cmap_handle_t handle, G_GNUC_UNUSED cmap_track_handle_t track,
+          G_GNUC_UNUSED int32_t event, G_GNUC_UNUSED const char *key,
+          G_GNUC_UNUSED struct cmap_notify_value new_value,
+          G_GNUC_UNUSED struct cmap_notify_value old_value, void *data)
+{
+    const MskCorosync *self = data;
+    uint32_t consensus_ms = 0;
+    cmap_handle_t map;
+
+    if (cmap_initialize(&map) == CS_OK) {
+        (void) cmap_get_uint32(map, "runtime.config.totem.consensus", &consensus_ms); /* or 0 */
+        (void) cmap_finalize(map); /* only read from */
+    }
+    log_debug("a new membership is being formed");
+    self->callbacks->forming(consensus_ms, self->data);
+}
+
 /* ---- the connection -------------------------------------------------------------------------- */
 
 static void
@@ -119,8 +142,13 @@ disconnect(MskCorosync *self)
         (void) g_source_remove(self->cpg_source);
         (void) cpg_finalize(self->cpg); /* as above */
     }
+    if (self->stats_source != 0) {
+        (void) g_source_remove(self->stats_source);
+        (void) cmap_finalize(self->stats); /* as above */
+    }
     self->quorum_source = 0;
     self->cpg_source = 0;
+    self->stats_source = 0;
     self->is_connected = false;
     self->is_quorate = false;
     self->place = -1;
@@ -189,6 +217,39 @@ on_cpg_fd(int fd, GIOCondition condition, void *data)
     return G_SOURCE_CONTINUE;
 }
 
+static gboolean
+on_stats_fd(G_GNUC_UNUSED int fd, G_GNUC_UNUSED GIOCondition condition, void *data)
+{
+    MskCorosync *self = data;
+    cs_error_t status = cmap_dispatch(self->stats, CS_DISPATCH_ALL);
+
+    if (status != CS_OK && status != CS_ERR_TRY_AGAIN) {
+        lose(self, status);
+        return G_SOURCE_REMOVE;
+    }
+    return G_SOURCE_CONTINUE;
+}
+
+/* The membership is followed without this too. */
+static void
+track_gathers(MskCorosync *self)
+{
+    cmap_track_handle_t track;
+    int fd = -1;
+
+    if (cmap_initialize_map(&self->stats, CMAP_MAP_STATS) != CS_OK) {
+        return;
+    }
+    (void) cmap_fd_get(self->stats, &fd); /* the handle is good */
+    self->stats_source = g_unix_fd_add(fd, G_IO_IN | G_IO_HUP | G_IO_ERR, on_stats_fd, self);
+    cs_error_t status =
+        cmap_track_add(self->stats, GATHERS_KEY, CMAP_TRACK_MODIFY, on_gather, self, &track);
+
+    if (status != CS_OK) {
+        log_debug("cannot track " GATHERS_KEY ": %s", cs_strerror(status));
+    }
+}
+
 static cs_error_t
 connect_quorum(MskCorosync *self)
 {
@@ -240,6 +301,7 @@ connect_all(MskCorosync *self)
         fail(self, "cannot join the group of monitors", status);
         return;
     }
+    track_gathers(self);
     /* The connection counts only with the list of members, or all of them would seem lost. That
      * list has normally arrived by now. */
     g_free(self->problem);
@@ -290,12 +352,6 @@ const char *
 msk_corosync_problem(const MskCorosync *self)
 {
     return self->problem;
-}
-
-unsigned
-msk_corosync_n_members(const MskCorosync *self)
-{
-    return self->members->len;
 }
 
 bool

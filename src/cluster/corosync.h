@@ -23,6 +23,11 @@
 typedef struct {
     /** changed: the membership, the quorum, the group or the connection has changed. */
     void (*changed)(void *data);
+    /**
+     * forming: Corosync has begun to form a new membership, which takes about @consensus_ms if a
+     * host does not answer. This comes up to 1.5 s late, so it may follow the result.
+     */
+    void (*forming)(unsigned consensus_ms, void *data);
     /** joined: another monitor has joined the group. */
     void (*joined)(void *data);
     /** told: another monitor has sent @text; valid for the call. */
@@ -45,9 +50,6 @@ const char *msk_corosync_problem(const MskCorosync *self);
 
 /** msk_corosync_has_member: @number: of the host, which is also Pacemaker's id of it. */
 bool msk_corosync_has_member(const MskCorosync *self, uint32_t number);
-
-/** msk_corosync_n_members: Returns: with this host; 0 while it is not connected. */
-unsigned msk_corosync_n_members(const MskCorosync *self);
 
 /** msk_corosync_is_quorate: whether this host is in the partition that has quorum. */
 bool msk_corosync_is_quorate(const MskCorosync *self);

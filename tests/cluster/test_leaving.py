@@ -35,8 +35,6 @@ def test_a_monitor_that_loses_corosync_checks_in_again_and_again(pacemaker):
         sent = outside(it, "h3", before["h3"])
         assert len(sent) <= HURRIED + 4 and {one["interval"] for one in sent} == {15}
         assert len({one["counter"] for one in sent}) <= 3  # the API stores only these
-        # The majority has nothing to fear, and sends only what has changed.
-        assert len(it.check_ins("h1")) - before["h1"] < HURRIED // 2
         assert not outside(it, "h1", before["h1"])
 
 
@@ -47,10 +45,16 @@ def test_a_monitor_that_loses_corosync_checks_in_again_and_again(pacemaker):
 def test_a_monitor_whose_corosync_is_cut_off_checks_in_again_and_again(names, standing):
     with HostMonitoring(names, pacemaker=False, options={"monitoring_interval": 60}) as it:
         it.start_monitors()
-        before = wait_inside(it, "h2")
+        wait_inside(it, "h2")
+        it.wait_idle(2 * QUIET_S)  # the start of the cluster may have hurried it
+        before, count = len(it.check_ins("h2")), it.log("h2").count("1 members")
         it.cluster.block_corosync("h2")
         wait_until(lambda: len(it.check_ins("h2")) - before >= HURRIED // 2, 45,
                    "the repeated check-ins of h2")
+        # It has begun before it knew the result, which the others might have known first.
+        assert it.check_ins("h2")[before]["cluster"] == it.check_ins("h2")[before - 1]["cluster"]
+        it.wait_log("h2", "1 members", count + 1)
+        it.wait_idle(2)
         assert it.check_ins("h2")[-1]["corosync"] == standing
         it.cluster.block_corosync("h2", False)
         wait_inside(it, "h2")

@@ -448,10 +448,12 @@ msk_check_in_sender_review(MskCheckInSender *self, bool has_changed)
 }
 
 void
-msk_check_in_sender_hurry(MskCheckInSender *self)
+msk_check_in_sender_hurry(MskCheckInSender *self, unsigned more_ms)
 {
+    int64_t end_mono_us = after_ms((int64_t) more_ms + HURRY_MS + HURRIED_INTERVAL_MS / 2);
+
     self->hurried_mono_us = 0;
-    self->hurry_end_mono_us = after_ms(HURRY_MS + HURRIED_INTERVAL_MS / 2);
+    self->hurry_end_mono_us = MAX(self->hurry_end_mono_us, end_mono_us);
     if (self->call == NULL && !self->is_stopped) {
         plan(self);
     }

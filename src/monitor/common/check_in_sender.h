@@ -48,11 +48,11 @@ void msk_check_in_sender_free(MskCheckInSender *self);
 void msk_check_in_sender_review(MskCheckInSender *self, bool has_changed);
 
 /**
- * msk_check_in_sender_hurry: checks in at once, and then every second for ten seconds, for an
- * engine that is about to wait for a sign of life. The repetitions are unchanged check-ins, which
- * cost the API one write a second for all monitors together.
+ * msk_check_in_sender_hurry: checks in at once, and then every second for ten seconds and @more_ms,
+ * for an engine that is about to wait for a sign of life. The repetitions are unchanged check-ins,
+ * which cost the API one write a second for all monitors together.
  */
-void msk_check_in_sender_hurry(MskCheckInSender *self);
+void msk_check_in_sender_hurry(MskCheckInSender *self, unsigned more_ms);
 
 /** msk_check_in_sender_stop: sends the last check-in, once. @last: (transfer full) */
 void msk_check_in_sender_stop(MskCheckInSender *self, MskCheckIn *last);

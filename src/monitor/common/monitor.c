@@ -372,9 +372,9 @@ msk_monitor_check_in_soon(MskMonitor *self)
 }
 
 void
-msk_monitor_check_in_now(MskMonitor *self)
+msk_monitor_check_in_now(MskMonitor *self, unsigned more_ms)
 {
-    msk_check_in_sender_hurry(self->check_ins);
+    msk_check_in_sender_hurry(self->check_ins, more_ms);
 }
 
 /* ---- use ------------------------------------------------------------------------------------ */

@@ -167,7 +167,7 @@ void msk_monitor_review(MskMonitor *self);
 void msk_monitor_check_in_soon(MskMonitor *self);
 
 /** msk_monitor_check_in_now: and every second for a while; see msk_check_in_sender_hurry(). */
-void msk_monitor_check_in_now(MskMonitor *self);
+void msk_monitor_check_in_now(MskMonitor *self, unsigned more_ms);
 
 /**
  * msk_monitor_release: allows the reports of an earlier run to be sent. Call it once recheck

@@ -46,7 +46,6 @@ typedef struct {
     bool is_note_refused;
     bool is_corosync_silent;
     bool is_outside;
-    unsigned n_members;   /* of Corosync, at its last event; 0 without a connection */
     bool has_reconnected; /* to Pacemaker, since the last state */
     int place;            /* by the notes; -1: unknown */
     unsigned power_timeout_s;
@@ -242,37 +241,25 @@ cluster_tell(void *driver, const char *text)
 
 /* ---- this host's own membership -------------------------------------------------------------- */
 
+/* A host that loses some of its packets can learn seconds after the others that it is out, or
+ * never. So each member takes a new membership for a risk, before it is known who is left out. */
 static void
-tell_lost(const Cluster *self)
+on_forming(unsigned consensus_ms, void *data)
 {
-    if (self->callbacks->lost != NULL) {
-        self->callbacks->lost(self->data);
+    const Cluster *self = data;
+
+    if (self->callbacks->at_risk != NULL) {
+        self->callbacks->at_risk(consensus_ms, self->data);
     }
 }
 
 static void
 set_outside(Cluster *self, bool is_outside)
 {
-    if (is_outside && !self->is_outside) {
-        tell_lost(self);
+    if (is_outside && !self->is_outside && self->callbacks->at_risk != NULL) {
+        self->callbacks->at_risk(0, self->data);
     }
     self->is_outside = is_outside;
-}
-
-/* Hosts that keep the majority are reported by nobody, and leave the API to the recovery. But with
- * two_node both halves keep the quorum. */
-static void
-follow_corosync(Cluster *self)
-{
-    unsigned n_members = msk_corosync_n_members(self->corosync);
-
-    if (n_members < self->n_members && 2 * n_members <= self->n_members) {
-        tell_lost(self);
-    }
-    if (n_members > 0 || self->n_members > 0) {
-        set_outside(self, !msk_corosync_is_quorate(self->corosync));
-    }
-    self->n_members = n_members;
 }
 
 /* A remote node has only Pacemaker's word. @state: (nullable) */
@@ -280,7 +267,7 @@ static void
 note_standing(Cluster *self, const MskClusterState *state)
 {
     if (self->corosync != NULL && msk_corosync_is_connected(self->corosync)) {
-        follow_corosync(self);
+        set_outside(self, !msk_corosync_is_quorate(self->corosync));
     } else {
         set_outside(self, state == NULL || !state->is_quorate);
     }
@@ -628,7 +615,7 @@ on_corosync_changed(void *data)
     Cluster *self = data;
 
     if (self->corosync != NULL) { /* the first event comes from msk_corosync_new() */
-        follow_corosync(self);
+        set_outside(self, !msk_corosync_is_quorate(self->corosync));
     }
     self->callbacks->changed(self->data);
 }
@@ -677,8 +664,10 @@ static void *
 cluster_start(const MskConfig *config, const MskHostDriverCallbacks *callbacks, void *data,
               GError **error)
 {
-    static const MskCorosyncCallbacks corosync_callbacks = {
-        .changed = on_corosync_changed, .joined = on_joined, .told = on_told};
+    static const MskCorosyncCallbacks corosync_callbacks = {.changed = on_corosync_changed,
+                                                            .forming = on_forming,
+                                                            .joined = on_joined,
+                                                            .told = on_told};
     Cluster *self = g_new0(Cluster, 1);
 
     (void) error; /* the cluster may be started later */

@@ -22,8 +22,8 @@ typedef struct {
     /** power: answers ask_power(). @proof: none unless it is off. @said: what the devices said. */
     void (*power)(const char *host, MskFencePower power, const MskProof *proof, const char *said,
                   void *data);
-    /** lost: (nullable) this machine has lost its cluster, so the others may report it. */
-    void (*lost)(void *data);
+    /** at_risk: (nullable) the others may report this machine, now or in about @in_ms. */
+    void (*at_risk)(unsigned in_ms, void *data);
     /** joined: (nullable) another monitor has started, and needs the reported states. */
     void (*joined)(void *data);
     /**

@@ -700,11 +700,11 @@ describe(void *watch, MskCheckIn *check_in)
 
 /* The engine spares a reported host that checks in after the report. */
 static void
-on_lost(void *data)
+on_at_risk(unsigned in_ms, void *data)
 {
     const HostMonitor *self = data;
 
-    msk_monitor_check_in_now(self->monitor);
+    msk_monitor_check_in_now(self->monitor, in_ms);
 }
 
 /* ---- start and stop ------------------------------------------------------------------------- */
@@ -803,7 +803,7 @@ host_monitor_start(MskMonitor *monitor, MskConfig *config, GError **error)
     static const MskHostDriverCallbacks callbacks = {.changed = on_changed,
                                                      .state = on_state,
                                                      .power = on_power,
-                                                     .lost = on_lost,
+                                                     .at_risk = on_at_risk,
                                                      .joined = on_joined,
                                                      .told = on_told};
     HostMonitor *self = g_new0(HostMonitor, 1);
