@@ -141,10 +141,11 @@ class PowerSwitch:
         self.delay_s = 0.0
         self.runs = []  # (time.time(), action, host, exit status)
         self.stays_on = False  # every status is "on", as after a reboot
+        self.frozen = set()  # hosts that do not run, but have power until they are fenced
         self.outlets = {}
         self.off_outlets = set()
         self._turn_off = turn_off
-        self._is_on = is_on
+        self._is_on = lambda name: name in self.frozen or is_on(name)
         self._listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_CLOEXEC)
         self._listener.bind(str(path))
         path.chmod(0o666)
@@ -204,6 +205,7 @@ class PowerSwitch:
         if self.order != "obey":
             return 1
         self._turn_off(name)
+        self.frozen.discard(name)
         return 0
 
 

@@ -13,7 +13,7 @@ import json
 import re
 import shutil
 
-from kit.host import ROOT, KitError, wait_idle, wait_until, whole_lines
+from kit.host import ROOT, KitError, environment, wait_idle, wait_until, whole_lines
 from kit.pacemaker.cluster import NETWORK, USER, USER_ID, Cluster
 from kit.services import program, write_config
 
@@ -115,12 +115,13 @@ class HostMonitoring:
         for name in names:
             self.wait_log(name, "are watched")
 
-    def start_monitor(self, name, wait=True):
-        """Starts the monitor of one host."""
+    def start_monitor(self, name, wait=True, env=None):
+        """Starts the monitor of one host. `env`: more variables."""
         host = self.cluster[name]
         self._prepare(host)
         count = self.log(name).count("are watched")
-        self.monitors[name] = host.spawn(self._argv(), name=f"hostmonitor-{name}")
+        self.monitors[name] = host.spawn(self._argv(), name=f"hostmonitor-{name}",
+                                         env=environment(**(env or {})))
         if wait:
             self.wait_log(name, "are watched", count + 1)
 
