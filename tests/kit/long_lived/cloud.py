@@ -34,13 +34,15 @@ class Compute:
 
 class Cloud(NovaWithVolumes):
     """`outages` may hold "nova-api", "keystone" and "rabbitmq". `wanted` has the instances that
-    their owners want to run, and `second_copies` describes each start of one that was running."""
+    their owners want to run, and `second_copies` describes each start of one that was running.
+    `dead_targets` describes each evacuation that went to a host without power."""
 
     def __init__(self, disks: pathlib.Path, controls: list[Machine]) -> None:
         super().__init__(hosts=(), evacuation_s=6, spread_s=3, heartbeat_s=REPORT_S, conductors=1)
         self.outages: set[str] = set()
         self.wanted: set[str] = set()
         self.second_copies: list[str] = []
+        self.dead_targets: list[str] = []
         self._disks = disks
         self._controls = {machine.name: machine for machine in controls}
         self._computes: dict[str, Compute] = {}
@@ -268,6 +270,13 @@ class Cloud(NovaWithVolumes):
             return len(self._on(self.hosts[name]) + self._arriving(self.hosts[name]))
 
         return sorted(super()._filter(server, names), key=load)[:1]
+
+    def _schedule(self, server: Server, record: Migration, stopped: bool) -> None:
+        before = set(server.allocations)
+        super()._schedule(server, record, stopped)
+        for name in server.allocations - before:
+            if not self._computes[name].machine.has_power:
+                self.dead_targets.append(f"{server.name} was sent to {name}, which had no power")
 
     def _rebuilt(self, server: Server, record: Migration, stopped: bool) -> None:
         """A target that has lost only its network goes on when that is back."""

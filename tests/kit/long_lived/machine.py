@@ -88,6 +88,12 @@ class Machine:
             if self.is_running:
                 network.set_link(self._port, is_connected)
 
+    def block_corosync(self, is_blocked: bool) -> None:
+        """Drops its UDP, as a wrong firewall rule does. TCP still works."""
+        self._timeline.note(f"{self.name} {'drops' if is_blocked else 'passes'} UDP")
+        self.host.run(["ip", "rule", "add" if is_blocked else "delete", "ipproto", "udp",
+                       "blackhole"])
+
     # -- power
 
     def power_on(self, boot_s: float = BOOT_S) -> None:

@@ -101,13 +101,17 @@ class Runbook:
         self._site.manage("recovery pause --for 2h")
         self._set_maintenance_mode("true")
         yield
+        self.wait_for_cluster()
+        self._wait_until_none_is_suspected()
+        self._set_maintenance_mode("false")
+        self._site.manage("recovery resume")
+
+    def wait_for_cluster(self) -> None:
+        """Waits until all running hosts are members, if there is a cluster."""
         if cluster := self._site.cluster:
             running = [machine for machine in self._site.hosts if machine.is_running]
             self._judge.wait("the hosts to rejoin their cluster",
                              lambda: cluster.count_members(running[0]) == len(running))
-        self._wait_until_none_is_suspected()
-        self._set_maintenance_mode("false")
-        self._site.manage("recovery resume")
 
     def _set_maintenance_mode(self, value: str) -> None:
         if self._site.mode is Mode.PACEMAKER:

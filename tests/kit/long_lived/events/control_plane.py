@@ -54,6 +54,17 @@ def rabbitmq_is_down(scene: Scene) -> None:
                      lambda: all(map(scene.cloud.hears, scene.working_hosts())))
 
 
+@event(hosts=1, modes=(Mode.NO_CLUSTER,))
+def host_freezes_without_rabbitmq(scene: Scene) -> None:
+    """A host freezes two minutes into an outage of RabbitMQ, which lasts another minute."""
+    machine = scene.host()
+    scene.cloud.outages = {"rabbitmq"}
+    scene.judge.let_pass(120)
+    machine.freeze()
+    scene.judge.let_pass(60)
+    scene.cloud.outages = set()
+
+
 @event()
 def openstack_is_upgraded(scene: Scene) -> None:
     """Keystone and nova-api are down for a minute, and an instance crashes meanwhile."""

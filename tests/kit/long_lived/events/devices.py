@@ -11,14 +11,15 @@ from kit.long_lived.scene import Scene, event
 RESPONSE_S = 80  # until the operator is there; by then each mode has tried to fence
 
 
-def wait_for_operator(scene: Scene, machine: ComputeHost) -> None:
-    """The instances of a failed host have to stay down, and the views have to ask for help."""
+def wait_for_operator(scene: Scene, *hosts: ComputeHost) -> None:
+    """The instances of failed hosts have to stay down, and the views have to ask for help."""
     down = scene.cloud.down()
     scene.judge.let_pass(RESPONSE_S)
     if scene.cloud.down() != down:
-        raise Fault(f"{machine.name} was evacuated without proof that it is off")
+        names = " or ".join(machine.name for machine in hosts)
+        raise Fault(f"{names} was evacuated without proof that it is off")
     scene.judge.wait("the views to ask for the operator",
-                     lambda: scene.site.shown(machine)["urgent"])
+                     lambda: all(scene.site.shown(machine)["urgent"] for machine in hosts))
 
 
 @event(hosts=1)

@@ -1,9 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Hosts and racks fail."""
+import contextlib
 import datetime
 import time
+import typing
 
 from kit.long_lived.cloud import HOST_MIB
+from kit.long_lived.events.devices import wait_for_operator
+from kit.long_lived.judge import Fault
+from kit.long_lived.machine import ComputeHost
 from kit.long_lived.modes import Mode
 from kit.long_lived.scene import Scene, event
 
@@ -20,11 +25,35 @@ def host_freezes(scene: Scene) -> None:
     scene.host().freeze()
 
 
+@contextlib.contextmanager
+def without_power(scene: Scene, hosts: list[ComputeHost]) -> typing.Iterator[None]:
+    """Their instances have to come back, and none may be sent to a dead neighbor first."""
+    scene.cloud.dead_targets.clear()
+    for machine in hosts:
+        machine.cut_power()
+    yield
+    scene.judge.wait("the evacuations", lambda: scene.cloud.dead_targets or not scene.cloud.down())
+    if scene.cloud.dead_targets:
+        raise Fault("\n".join(scene.cloud.dead_targets))
+
+
 @event(hosts=3)
 def rack_loses_power(scene: Scene) -> None:
     """The hosts of a rack go off together, and their BMCs say so."""
-    for machine in scene.rack():
-        machine.cut_power()
+    with without_power(scene, scene.rack()):
+        pass
+
+
+@event(hosts=3)
+def rack_and_bmcs_lose_power(scene: Scene) -> None:
+    """Nothing proves that the hosts of a rack are off, until the operator confirms it."""
+    hosts = scene.rack()
+    for machine in hosts:
+        machine.connect_bmc(False)
+    with without_power(scene, hosts):
+        wait_for_operator(scene, *hosts)
+        for machine in hosts:
+            scene.runbook.confirm_off(machine)
 
 
 @event(hosts=3, modes=(Mode.NO_CLUSTER,), needs_green=True)

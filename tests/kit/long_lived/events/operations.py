@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What operators do in a year."""
+from kit.long_lived.modes import Mode
 from kit.long_lived.scene import Scene, event
 
 SERVICE_S = 360  # longer than absence_wait and an evacuation
@@ -36,6 +37,20 @@ def host_is_rebooted(scene: Scene) -> None:
     machine.shut_down()
     scene.runbook.start(machine)
     scene.runbook.take_back(machine)
+
+
+@event(hosts=1, modes=(Mode.COROSYNC, Mode.PACEMAKER), in_each_mode=True)
+def corosync_is_updated(scene: Scene) -> None:
+    """A package update restarts Corosync on each host in turn, without a maintenance."""
+    for machine in scene.working_hosts():
+        # Pacemaker's unit requires that of Corosync, so systemd restarts both.
+        services = [name for name in ("corosync", "pacemakerd") if name in machine.services]
+        scene.site.timeline.note(f"Corosync restarts on {machine.name}")
+        machine.stop(*reversed(services))
+        scene.judge.let_pass(scene.dice.uniform(1, 8))
+        machine.start(*services)
+        scene.runbook.wait_for_cluster()
+        scene.judge.let_pass(5)
 
 
 @event(hosts=1)

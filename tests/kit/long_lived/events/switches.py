@@ -8,6 +8,8 @@ from kit.long_lived.modes import ENGINE_FENCES, Mode
 from kit.long_lived.scene import Scene, event
 
 RESTART_S = 90
+LONG_OUTAGE_S = 400  # storm_window is over by then, even where hosts are found by their silence
+ROLLOUT_GAP_S = 40
 
 
 def restart(scene: Scene, hosts: list[ComputeHost], gap_s: float = 0) -> None:
@@ -51,6 +53,48 @@ def rack_switch_is_updated(scene: Scene) -> None:
     """The operator restarts the switch of a rack, with the precautions of the runbook."""
     with scene.runbook.paused():
         restart(scene, scene.rack())
+
+
+@event(hosts=3, modes=ENGINE_FENCES)
+def switch_with_bmcs_returns_late(scene: Scene) -> None:
+    """The switch of a rack also carries its BMCs. They answer again first, after storm_window."""
+    hosts = scene.rack()
+    for machine in hosts:
+        machine.connect(False)
+        machine.connect_bmc(False)
+    scene.judge.let_pass(LONG_OUTAGE_S)
+    for machine in hosts:
+        machine.connect_bmc(True)
+    scene.judge.let_pass(20)
+    for machine in hosts:
+        machine.connect(True)
+
+
+def roll_out(scene: Scene, set_rule: typing.Callable[[ComputeHost, bool], None]) -> None:
+    """A rule reaches four hosts in turn, and is taken back everywhere within storm_window."""
+    hosts = scene.dice.sample(scene.working_hosts(), 4)
+    scene.site.timeline.progress(f"  the hosts are {', '.join(one.name for one in hosts)}")
+    for machine in hosts:
+        set_rule(machine, True)
+        scene.judge.let_pass(ROLLOUT_GAP_S)
+    scene.judge.let_pass(ROLLOUT_GAP_S)
+    scene.site.record("hosts")
+    for machine in hosts:
+        set_rule(machine, False)
+
+
+# Corosync reports the first host within seconds, while it is still alone, and so it is fenced.
+@event(hosts=4, modes=(Mode.NO_CLUSTER,))
+def firewall_rule_cuts_hosts_off(scene: Scene) -> None:
+    """A rule that drops all management traffic reaches four hosts 40 s apart."""
+    roll_out(scene, lambda machine, is_set: machine.connect(not is_set))
+
+
+@event(hosts=4, modes=(Mode.COROSYNC,))
+def firewall_rule_blocks_corosync(scene: Scene) -> None:
+    """A rule that drops only Corosync's packets reaches four hosts 40 s apart."""
+    roll_out(scene, ComputeHost.block_corosync)
+    scene.runbook.wait_for_cluster()
 
 
 @event(hosts=1)
