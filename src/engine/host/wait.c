@@ -318,13 +318,18 @@ is_overdue(const MskHostRecord *record, MskWaitKind kind, MskRecordTime now)
            msk_age_us(since, now) >= MSK_PROOF_PATIENCE_US;
 }
 
-/* If its device says "off" in a moment, there will be no power-off to call an operator for. */
+/* There will be no power-off to call an operator for if its device says "off" in a moment, or if
+ * the host has only restarted its Corosync, and is heard at the gate's next poll. */
 static bool
-is_power_pending(const MskHostRecord *record, MskRecordTime now)
+may_end_in_a_moment(const MskHostRecord *record, const MskWaitType *type, MskRecordTime now)
 {
-    return !record->power.had_power && record->power.unanswered_since.us == 0 &&
-           record->evidence.isolated_at.us == 0 &&
-           msk_age_us(record->evidence.missing_since, now) < MSK_FIRST_ANSWER_US;
+    const MskHostEvidence *evidence = &record->evidence;
+    int64_t age_us = msk_age_us(evidence->missing_since, now);
+    bool is_queried = !record->power.had_power && record->power.unanswered_since.us == 0;
+
+    return evidence->isolated_at.us == 0 && ((is_queried && age_us < MSK_FIRST_ANSWER_US) ||
+                                             (evidence->standing_report != MSK_ABSENCE_NONE &&
+                                              age_us < MSK_SPEAK_UP_US + type->life_poll_us));
 }
 
 MskHostWait
@@ -346,9 +351,10 @@ msk_host_wait(const MskHostRecord *record, MskRecordTime now)
     }
     wait.may_end_by_itself = wait.end != MSK_ENDS_BY_OPERATOR || type->is_retried;
     wait.is_overdue = is_overdue(record, kind, now);
-    wait.needs_operator = wait.end == MSK_ENDS_AT
-                              ? wait.prevention != MSK_DO_NOTHING && !is_power_pending(record, now)
-                              : wait.end == MSK_ENDS_BY_OPERATOR || wait.is_overdue;
+    wait.needs_operator =
+        wait.end == MSK_ENDS_AT
+            ? wait.prevention != MSK_DO_NOTHING && !may_end_in_a_moment(record, type, now)
+            : wait.end == MSK_ENDS_BY_OPERATOR || wait.is_overdue;
     return wait;
 }
 
