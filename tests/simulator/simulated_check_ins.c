@@ -21,8 +21,7 @@ static struct {
     int64_t silent_since_us;
     int64_t frozen_until_us;
     int64_t counter;
-    bool has_changed; /* and check_in_change() is about to run */
-    bool is_uplink_dead;
+    bool has_changed;              /* and check_in_change() is about to run */
     unsigned n_deaths_at_shutdown; /* + 1; 0 if it has announced none */
 } hosts[SIM_MAX_HOSTS];
 
@@ -53,7 +52,7 @@ check_in(const SimHost *host)
     self->clock.wall_us = sim_host_time_us(host, sim_now_us());
     self->storage = sim_storage_report(host);
     msk_check_in_add_uplink(self, "bond0",
-                            OF(host)->is_uplink_dead ? MSK_UPLINK_DEAD : MSK_UPLINK_WORKS);
+                            host->has_no_uplink ? MSK_UPLINK_DEAD : MSK_UPLINK_WORKS);
     sim_monitor_describe(host, self);
     sim_ceph_describe(host, self);
     g_assert_cmpint(msk_store_check_in(sim_store(), self, NULL, &answer, NULL), ==, MSK_STORE_DONE);
@@ -146,10 +145,10 @@ sim_announce_shutdown(const SimHost *host)
 }
 
 void
-sim_set_uplink(const SimHost *host, bool is_dead)
+sim_set_uplink(SimHost *host, bool is_dead)
 {
     sim_log("the uplink of %s %s", host->name, is_dead ? "is dead" : "works");
-    OF(host)->is_uplink_dead = is_dead;
+    host->has_no_uplink = is_dead;
     sim_check_in_soon(host);
 }
 

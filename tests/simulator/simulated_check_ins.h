@@ -22,7 +22,7 @@ void sim_speak_up(SimHost *host);
 void sim_announce_shutdown(const SimHost *host);
 
 /** sim_set_uplink: the monitor of @host finds the uplink of its guests dead, or working again. */
-void sim_set_uplink(const SimHost *host, bool is_dead);
+void sim_set_uplink(SimHost *host, bool is_dead);
 
 /** sim_freeze: the host has power and its instances run, but nothing on it answers; or it thaws. */
 void sim_freeze(SimHost *host, bool is_frozen);

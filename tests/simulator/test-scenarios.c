@@ -294,8 +294,6 @@ happen_to_network(SimHost *host, const char *what)
         sim_isolate(host, strcmp(what, "isolated") == 0);
     } else if (strcmp(what, "announces-shutdown") == 0) {
         sim_announce_shutdown(host);
-    } else if (strcmp(what, "uplink-dies") == 0) {
-        host->has_no_uplink = true;
     } else if (strcmp(what, "fence-cut-off") == 0) {
         host->fence = SIM_FENCE_CUT_OFF;
     } else if (strcmp(what, "leaves") == 0) { /* its Corosync stops, and nothing else */
