@@ -20,7 +20,7 @@ SANITIZER_ENV = {
     # GLib 2.74 hands blocks from thread to thread; malloc() does so where sanitizers see it.
     "G_SLICE": "always-malloc",
 }
-# The latest release, 0.5.0. All of its files have passed `analysis-full`.
+# The latest release, 0.6.0. All of its files have passed `analysis-full`.
 ANALYZED = "54a23a0e28b3e5fe2d10aa86817a8c4162fd99bc"
 NOT_FULL = ["-m", "not full"]
 OUTAGES = "tests/ceph/test_outages.py"

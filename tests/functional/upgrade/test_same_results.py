@@ -22,7 +22,8 @@ HAS_POWER = {
     "the instances of a waiting host were called down, although its device says that it is on":
     r"^alert finding_opened recovery_held\.input\.not_running is gone"
     r"|^(held|fencing): GET summary\.json\.(down\.unreachable: 0 is now"
-    r"|incidents\[\]\.(sentences\[\d instances? (is|are) (down|unreachable)|counts\.(down|unreachable):))"}
+    r"|incidents\[\]\.(sentences\[\d instances? (is|are) (down|unreachable)"
+    r"|counts\.(down|unreachable):))"}
 CORRECTIONS = {"evacuation": HAS_POWER, "stuck device": HAS_POWER}
 
 # A file for each host that is off, and for each whose device refuses to switch.
