@@ -112,7 +112,9 @@ judge(MskRecovery *recovery, const char *uuid, const MskEvent *start)
         if (moves == NULL) {
             return false;
         }
-        if (moves->len == 0 || last_of(moves, uuid)->id < last->id) {
+        const MskEvent *move = last_of(moves, uuid);
+
+        if (move == NULL || move->id < last->id) {
             freeze.earlier_host = msk_event_get(last, "host");
         }
     }
