@@ -115,7 +115,7 @@ interface Summary {
     engines: number;
     findings_current: boolean;
     down: { instances: number; hosts_not_counted: number; hosts_silent: number; left_down: number;
-            estimated: number; text: string };
+            estimated: number; unreachable: number; text: string };
     incidents: IncidentHead[];
     needs: Need[];
     needs_total: number;

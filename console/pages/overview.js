@@ -24,10 +24,13 @@ const MAX_INSTANCES = 6;
 const UNKNOWN = { tone: "ignored", answer: "Unknown", text: "There is no contact." };
 
 /** @param {Summary} summary @returns {Answer} */
-function whatIsDown({ down, states, engines }) {
+function whatIsDown({ down, shown_states: states, engines }) {
     const nFailed = states.suspect + states.fencing + states.evacuating;
     const { text } = down;
 
+    if (states.isolated > 0 && nFailed === 0 && down.unreachable === down.instances) {
+        return { tone: "held", answer: `${count(states.isolated, "host")} isolated`, text };
+    }
     if (down.estimated > 0) {
         const hosts = count(down.hosts_not_counted, "missing host");
 

@@ -112,6 +112,9 @@ def test_a_broken_device_is_found_without_switching_anything():
             f'masakari_fence_devices{{result="{result}"}} {count}\n'.encode()
             in metrics.call("GET", "/metrics")[2] for result, count in (("ok", 3), ("failed", 1))),
             60, "the gauges", 0.2)
+        wait_until(lambda: [host.get("lone_bmc") for one in it.check_ins("h1")[-1:]
+                            for host in one.get("cluster", {}).get("hosts", ())] == [False] * 3,
+                   60, "a check-in that knows of the outlets")
         assert fencings(it) == [] and it.reports() == []
 
 

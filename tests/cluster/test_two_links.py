@@ -70,6 +70,10 @@ def link_problems(it, name):
             for problem in one.get("problems", []) if problem["kind"] == "link_down"]
 
 
+def has_spare_link(it, name):
+    return any(one.get("cluster", {}).get("spare_link") for one in it.check_ins(name)[-1:])
+
+
 def ring(cluster):
     """It changes with each new membership."""
     shown = cluster["h1"].run(["corosync-quorumtool", "-s"]).stdout
@@ -83,10 +87,14 @@ def test_a_host_is_fenced_only_when_it_loses_both_links():
         before = ring(cluster)
         reload_with(cluster, {name: cluster.address(name, 1) for name in cluster.names})
         wait_connected(cluster, 1)
+        wait_until(lambda: all(has_spare_link(it, name) for name in cluster.names), 120,
+                   "the monitors to see both links")
+        connected = len(it.check_ins("h1"))  # a new link is broken until it has connected
 
         cluster.cut("h3", link=1)
         wait_until(lambda: link_problems(it, "h3") == ["link 1 does not reach h1, h2"], 60,
                    "the monitor of h3 to name the link")
+        assert not has_spare_link(it, "h3")
         stays(it)
         assert link_problems(it, "h1") == link_problems(it, "h2") == []
         cluster.join("h3", link=1)
@@ -100,7 +108,8 @@ def test_a_host_is_fenced_only_when_it_loses_both_links():
         cluster.cut("h3", link=1)
         it.wait_reports("h3 STOPPED NORMAL fenced")
         assert fencings(it) == [("off", "h3")]
-        assert not any(one.get("problems") for one in it.check_ins("h1"))
+        assert [one["problems"] for one in it.check_ins("h1")[connected:]
+                if one.get("problems")] == []
 
 
 def test_the_addresses_change_by_way_of_a_run_without_them():

@@ -86,7 +86,7 @@ def test_a_racks_switch_restarts(tab, cloud):
     cloud.lose("cmp1", "cmp2", has_power=True)
     follow_first_message(tab, cloud)
     tab.wait_text(".incident", "Check the network", "Pause recovery")
-    assert tab.texts(".steps ol button") == []
+    assert tab.texts(".steps ol button") == ["Pause recovery…"]
     tab.press("Release", ".steps")
     tab.wait_text("dialog", 'Its BMC said "on"', "switched off without a shutdown")
     tab.fill(confirm=tab.texts("dialog h2 bdi")[0])

@@ -20,3 +20,4 @@ def test_an_isolated_host_is_not_shown_as_failed(tab):
         tab.wait_text(".incident-host", "cmp1 is isolated", "storage heartbeat", "Fence")
         tab.show("")
         tab.wait_text("a.tile", "cmp1", "isolated", "2 instances unreachable")
+        tab.wait_text(".answers", "1 host isolated", "may still be running")

@@ -7,6 +7,7 @@ import pytest
 from kit.host import wait_until
 from kit.product.commands import done, host_of, refusal, status
 from kit.product.fenced_site import living_host
+from kit.product.findings import COUNTER
 from kit.product.isolated_site import isolated_site
 from kit.product.ops import Ops
 from kit.product.pager import Pager
@@ -33,6 +34,32 @@ def test_the_views_say_what_each_fault_would_do():
         for view in ("hosts", "what-if"):
             assert ("Both its power cords are pulled: The engine puts it on Ceph's blocklist"
                     in site.shown(view, "cmp2"))
+
+
+def test_the_forecast_follows_what_the_host_monitors_say():
+    with isolated_site() as site:
+        site.engine()
+
+        def wait_texts(cable, freeze, devices, **cluster):
+            for host in ("cmp1", "cmp2"):
+                site.rest.post("/check-ins", {"check_in": {
+                    "kind": "hostmonitor", "hostname": host, "machine": host, "boot": "first",
+                    "counter": next(COUNTER), "interval": 3600, "cluster": {
+                        "quorate": True, **cluster,
+                        "hosts": [{"name": "cmp1", "state": "member", "own": host == "cmp1",
+                                   **devices}]}}})
+            return Ops(site.rest).until("hosts/cmp1", lambda got: [
+                words in one["text"] for words, one in zip((cable, freeze),
+                                                           got["host"]["faults"] or ())
+            ] == [True, True])["host"]["faults"]
+
+        wait_texts("storage heartbeat", "The engine powers it off", {})
+        wait_texts("over another link", "without fencing it", {}, spare_link=True, needs_proof=True)
+        faults = wait_texts("Pacemaker fences it although", "Pacemaker", {"devices": "work"})
+        assert outcomes(faults)["power_cords"] == "unknown"
+        faults = wait_texts("over another link", "Pacemaker",
+                            {"devices": "work", "lone_bmc": False}, spare_link=True)
+        assert outcomes(faults)["power_cords"] == "evacuated"
 
 
 @pytest.mark.full
