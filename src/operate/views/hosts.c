@@ -496,10 +496,10 @@ describe_host(const MskHostsView *self, const MskHostRecord *status, const GPtrA
         host, "protection",
         msk_protection_json(g_hash_table_lookup(self->protection.of_host, status->host->uuid)));
     msk_json_put(host, "reason_with_names", msk_json_text(reason));
+    msk_json_put(host, "fence_devices", msk_hosts_view_devices(self, status));
     msk_json_put(host, "uplink",
                  json_pack("{s:o, s:b}", "dead", msk_json_text(status->uplink.dead), "common",
                            status->uplink.is_common));
-    msk_json_put(host, "fence_devices", msk_hosts_view_devices(self, status));
     msk_json_put(host, "isolated", json_boolean(msk_host_is_isolated(status)));
     msk_json_put(host, "faults", msk_hosts_view_faults(self, status));
     return host;
