@@ -39,6 +39,14 @@ on_reading_too_long(G_GNUC_UNUSED int number)
 }
 
 static void
+at_the_limit(void (*handler)(int number))
+{
+    const struct sigaction action = {.sa_handler = handler};
+
+    (void) sigaction(SIGALRM, &action, NULL); /* the number is valid */
+}
+
+static void
 answer(size_t index, const MskHeartbeatReading *reading)
 {
     g_autofree char *line = msk_heartbeat_answer_line(index, reading);
@@ -121,7 +129,7 @@ msk_heartbeat_agent_run(const MskRadosAccess *access, const GArray *wanted)
 {
     GError *error = NULL;
 
-    (void) signal(SIGALRM, on_connecting_too_long); /* the number is valid */
+    at_the_limit(on_connecting_too_long);
     (void) alarm(MSK_HEARTBEAT_READ_LIMIT_MS / 1000);
     MskRados *rados = msk_rados_connect(access, &error);
 
@@ -129,7 +137,7 @@ msk_heartbeat_agent_run(const MskRadosAccess *access, const GArray *wanted)
         g_printerr("Failed: %s\n", error->message);
         _exit(1);
     }
-    (void) signal(SIGALRM, on_reading_too_long);
+    at_the_limit(on_reading_too_long);
     const char *fsid = msk_rados_fsid(rados);
     Read *reads = g_new0(Read, wanted->len);
 

@@ -25,8 +25,9 @@ EXIT = re.compile(r'(?<![\w.>])(exit|_exit|abort)\s*\(')
 # A process that a file has made by fork() ends there, by _exit().
 EXIT_OR_CHILD = re.compile(r'(?<![\w.>])(exit|abort)\s*\(')
 FORK = re.compile(r'(?<![\w.>])fork\s*\(')
-# init_signals.c does what the kernel does for every process but the first.
-MAY_EXIT = ('src/cmd/', 'src/status/', 'src/program/init_signals.c')
+# init_signals.c does what the kernel does for every process but the first. heartbeat_agent.c is an
+# action of a command, and has to end it while a call of librados hangs.
+MAY_EXIT = ('src/cmd/', 'src/status/', 'src/program/init_signals.c', 'src/fence/heartbeat_agent.c')
 
 
 def banned_calls(root):

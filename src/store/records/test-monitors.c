@@ -662,13 +662,13 @@ static void
 send_standing(Site *self, const char *from, MskCorosyncStanding standing)
 {
     static int64_t counter;
+    const MskWatchedHost lost = {.name = self->cmp1->name, .state = MSK_CLUSTER_LOST};
     g_autoptr(MskCheckIn) one = monitor(MSK_SENDER_HOST_MONITOR, from, from);
 
     one->counter = ++counter;
     one->corosync = standing;
     one->has_cluster = one->is_quorate = standing != MSK_COROSYNC_OUTSIDE;
-    msk_check_in_add_host(one,
-                          &(MskWatchedHost){.name = self->cmp1->name, .state = MSK_CLUSTER_LOST});
+    msk_check_in_add_host(one, &lost);
     msk_check_in_add_problem(one, MSK_PROBLEM_LIMITED, "\"corosync\":\"outside\"", "none");
     (void) send(self, one);
 }

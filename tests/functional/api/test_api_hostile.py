@@ -467,7 +467,7 @@ def test_a_locked_database_is_answered_503_and_waited_out():
 def test_a_full_disk_is_answered_503_and_waited_out():
     with Services(name="h1") as services:
         directory = services.dir / "db"
-        with small_file_system(directory, 2000000):
+        with small_file_system(directory, 4000000):
             services.options["database"]["connection"] = f"sqlite:///{directory / 'm.sqlite'}"
             services.db_sync()
             services.api()
