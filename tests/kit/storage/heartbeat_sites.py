@@ -5,7 +5,7 @@ storage network and BMCs fail separately.
     with HeartbeatChain() as chain:            # with Nova; HeartbeatHosts has plain KVM hosts
         chain.wait_armed()
         chain.hosts["cmp3"].cut_management()
-        chain.pager.events()                   # what a person was told
+        chain.pager.read()                     # what a person was told
 
 The engine fences silent hosts, and accepts the blocklist as proof. There is no cluster.
 """
@@ -116,6 +116,7 @@ class CorosyncChain(HeartbeatChain):
 
     def _start_monitors(self, name: str) -> None:
         super()._start_monitors(name)
+        self.monitoring.options = {"disable_ipmi_check": "true"}  # the engine fences
         self.monitoring.start_monitor(name)
 
 
