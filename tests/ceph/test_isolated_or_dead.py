@@ -134,7 +134,9 @@ def test_with_nova():
                     case(chain, instance)
                 if not chain.cluster.is_on(HOST):
                     chain.wait_state(HOST, "down")
+                    first = len(chain.pager.read())
                     chain.return_host(HOST)
+                    assert not calls(chain.pager.read()[first:]), "a return has called a person"
             chain.wait_armed()
         finally:
             print(tail(chain.engine.log, 80), *chain.pager.read(), sep="\n")

@@ -17,6 +17,7 @@ clear_builder(MskHistoryBuilder *self)
     g_hash_table_unref(self->outages);
     g_hash_table_unref(self->host_entries);
     g_hash_table_unref(self->storage_entries);
+    g_hash_table_unref(self->blocked);
     g_hash_table_unref(self->stalls);
     g_hash_table_unref(self->leaving);
 }
@@ -215,6 +216,7 @@ msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t un
         builder = {.entries = self->entries,
                    .outages = g_hash_table_new(g_str_hash, g_str_equal),
                    .stalls = g_hash_table_new(g_str_hash, g_str_equal),
+                   .blocked = g_hash_table_new(g_str_hash, g_str_equal),
                    .overview = &self->overview,
                    .leaving = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL),
                    .host_entries = g_hash_table_new(g_str_hash, g_str_equal),

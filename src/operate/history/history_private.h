@@ -15,7 +15,8 @@ typedef struct {
     GHashTable *outages;      /* an instance's uuid to its last MskOutage */
     GHashTable *host_entries; /* a host's uuid to its last entry of a failure or a reboot */
     GHashTable *storage_entries;
-    GHashTable *stalls; /* as @outages, but these are only known from a storage report */
+    GHashTable *blocked; /* the uuids of hosts whose loss of a storage is the engine's own doing */
+    GHashTable *stalls;  /* as @outages, but these are only known from a storage report */
     const MskHostOverview *overview;
     GHashTable *leaving; /* owns them: the uuids of listed instances that are on their way */
 } MskHistoryBuilder;

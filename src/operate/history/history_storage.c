@@ -44,15 +44,34 @@ end_stalls(MskHistoryBuilder *self, MskHistoryEntry *entry, const MskEvent *even
     }
 }
 
+static bool
+has_open_loss(const MskHistoryBuilder *self, const char *host_uuid)
+{
+    const MskHistoryEntry *last = g_hash_table_lookup(self->storage_entries, host_uuid);
+
+    return last != NULL && last->lacks_storage;
+}
+
 MskHistoryEntry *
 msk_history_note_storage_event(MskHistoryBuilder *self, const MskEvent *event)
 {
     const MskHistoryFailure failure = {MSK_FAILURE_STORAGE, event->host_uuid,
                                        msk_event_get(event, "host"), event->at_us};
     bool is_lost = event->kind == MSK_EVENT_HOST_LOST_STORAGE;
+    const char *stalled = msk_event_get(event, "instances");
+    bool was_blocked = g_hash_table_remove(self->blocked, event->host_uuid);
+
+    /* A host that boots while it is still on Ceph's blocklist has not failed again. */
+    if (is_lost && msk_event_get(event, "blocked") != NULL &&
+        (stalled == NULL || *stalled == '\0') && !has_open_loss(self, event->host_uuid)) {
+        (void) g_hash_table_add(self->blocked, event->host_uuid); /* a set */
+        return NULL;
+    }
+    if (!is_lost && was_blocked) {
+        return NULL;
+    }
     MskHistoryEntry *entry = is_lost ? msk_history_entry_for(self, &failure)
                                      : g_hash_table_lookup(self->storage_entries, event->host_uuid);
-    const char *stalled = msk_event_get(event, "instances");
     g_auto(GStrv) uuids = g_strsplit(stalled != NULL ? stalled : "", ",", -1);
 
     if (entry == NULL) {
@@ -103,6 +122,11 @@ msk_history_note_storage_records(MskHistoryBuilder *self, MskStore *store, GHash
         /* The entry of a host that is missing has all its instances. */
         if (!msk_host_lacks_storage(host) || msk_host_state_is_failed(host->state) ||
             !msk_host_is_alive(host)) {
+            continue;
+        }
+        /* The return waits for the storage, and says so itself. */
+        if (host->state == MSK_HOST_RETURNING &&
+            g_hash_table_contains(self->blocked, host->host->uuid)) {
             continue;
         }
         if (msk_store_storage_report(store, host->host->uuid, &report, error) != MSK_STORE_DONE) {

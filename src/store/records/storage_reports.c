@@ -233,9 +233,10 @@ follow_report(MskRecordChange *change, void *data)
 
     /* The pools of one Ceph cluster are lost, and come back, one by one. */
     if (lost != 0 && (!was_lost || !g_str_equal(stalled, stalled_before))) {
-        msk_record_change_add_event(
-            change, MSK_EVENT_HOST_LOST_STORAGE,
-            MSK_DETAILS("reason", storage->problem, "instances", stalled, "running", others));
+        msk_record_change_add_event(change, MSK_EVENT_HOST_LOST_STORAGE,
+                                    MSK_DETAILS("reason", storage->problem, "instances", stalled,
+                                                "running", others, "blocked",
+                                                storage->blocked_at.us != 0 ? "true" : NULL));
     } else if (lost == 0 && was_lost) {
         msk_record_change_add_event(change, MSK_EVENT_HOST_HAS_STORAGE,
                                     MSK_DETAILS("running", others));

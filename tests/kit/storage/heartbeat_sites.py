@@ -105,6 +105,8 @@ class HeartbeatChain(BmcChain, CephChain):
         self.boot_host(name, nova_compute=False)
         wait_until(lambda: not self.is_blocked(name), LIMIT_S, f"{name} to leave the blocklist", 1)
         self.hosts[name].start("nova-compute")
+        wait_until(lambda: not shown(self.masakari, name)["storage"]["problem"], LIMIT_S,
+                   f"{name} to reach its storage", 1)
         self.take_back(name)
 
 
