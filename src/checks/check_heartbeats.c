@@ -5,6 +5,7 @@
 
 #include "base/task.h"
 #include "checks/checks.h"
+#include "fence/agent_options.h"
 #include "fence/blocklist.h"
 #include "fence/fence_survey.h"
 #include "fence/heartbeat_read.h"
@@ -17,8 +18,9 @@
 #define SUBJECT "storage heartbeat"
 #define RISK    "so the engine cannot tell whether a silent host is isolated or dead"
 #define CORRECT_READER                                                                             \
-    "check conf, username and keyring of the device with the agent " MSK_BLOCKLIST_AGENT           \
-    " in [fencing] devices_file, and that this machine reaches Ceph's monitors and OSDs"
+    "check that the agent " MSK_BLOCKLIST_AGENT " is installed, the conf, username and keyring "   \
+    "of its device in [fencing] devices_file, and that this machine reaches Ceph's monitors and "  \
+    "OSDs"
 #define FIND_OTHER_WRITER                                                                          \
     "check that nothing else changes the objects " MSK_HEARTBEAT_PREFIX "*, such as a second "     \
     "machine with this host's name, and see the log of the instance monitor on " MSK_HOST
@@ -192,12 +194,23 @@ make_batches(GArray *subjects, GHashTable *readers, int64_t until_us)
     return batches;
 }
 
+/* @reader: (nullable) */
 static void
-report_unread(const Subject *one, bool has_reader, GPtrArray *findings)
+report_unread(const Subject *one, const MskFenceDevice *reader, MskAgentOptions *options,
+              GPtrArray *findings)
 {
     const MskAbout *about = MSK_AS(MSK_FOUND_HEARTBEAT_UNREADABLE, .host = one->host);
+    /* The check of the fence devices does not see a device that only reads. */
+    g_autofree char *mistake =
+        reader != NULL && one->reading.result == MSK_HEARTBEAT_FAILED
+            ? msk_agent_options_find_mistake(options, reader, one->host->name)
+            : NULL;
 
-    if (!has_reader) {
+    if (mistake != NULL) {
+        msk_found(findings, about, "correct or remove that option",
+                  "the storage heartbeat of " MSK_HOST " cannot be read (%s), " RISK ". %s",
+                  one->reading.cause, mistake);
+    } else if (reader == NULL) {
         msk_found(findings, about,
                   "add a device with agent = " MSK_BLOCKLIST_AGENT " and " MSK_HEARTBEAT_ONLY
                   " = true to [fencing] devices_file; see docs/install/ceph.md",
@@ -233,6 +246,7 @@ msk_check_heartbeat_reads(MskCheck *self)
     }
     g_autoptr(GHashTable) readers = msk_fence_survey_readers(file, run->facts.hosts);
     g_autoptr(GPtrArray) batches = make_batches(subjects, readers, until_us);
+    g_autoptr(MskAgentOptions) options = msk_agent_options_new(run->engine->fence_agents_dir, -1);
     unsigned n_advancing = 0;
 
     msk_check_ask_each(batches, read_batch, self);
@@ -246,11 +260,11 @@ msk_check_heartbeat_reads(MskCheck *self)
     }
     for (unsigned i = 0; i < subjects->len; i++) {
         const Subject *one = &g_array_index(subjects, Subject, i);
-        bool has_reader = g_hash_table_contains(readers, one->host->uuid);
+        const MskFenceDevice *reader = g_hash_table_lookup(readers, one->host->uuid);
 
         n_advancing += one->advances ? 1 : 0;
-        if (!one->advances && (one->said->heartbeat.works || !has_reader)) {
-            report_unread(one, has_reader, self->findings);
+        if (!one->advances && (one->said->heartbeat.works || reader == NULL)) {
+            report_unread(one, reader, options, self->findings);
         }
     }
     if (n_advancing > 0) {

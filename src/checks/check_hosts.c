@@ -63,13 +63,16 @@ check_storages(MskCheck *self, const GPtrArray *records)
         g_autofree char *text = msk_host_storage_text(record);
 
         if (text != NULL) {
-            msk_found(
-                self->findings,
-                MSK_AS(record->storage.blocked_at.us != 0 ? MSK_FOUND_HOST_BLOCKLISTED
-                                                          : MSK_FOUND_STORAGE_LOST,
-                       .host = record->host),
-                "repair the host's way to its storage; 'masakari-status incidents' has the steps",
-                MSK_HOST ": %s", text);
+            msk_found(self->findings,
+                      MSK_AS(record->storage.blocked_at.us != 0 ? MSK_FOUND_HOST_BLOCKLISTED
+                                                                : MSK_FOUND_STORAGE_LOST,
+                             .host = record->host),
+                      record->storage.blocked_at.us != 0
+                          ? "the engine removes the entry when the host is up and has no old "
+                            "guests; 'masakari-status incidents' has the steps"
+                          : "repair the host's way to its storage; 'masakari-status incidents' has "
+                            "the steps",
+                      MSK_HOST ": %s", text);
         }
         check_probes(g_hash_table_lookup(reports, record->host->uuid), record->host,
                      self->findings);

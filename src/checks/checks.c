@@ -15,7 +15,8 @@ static const MskSiteKind cloud = {
     .segment_remedy = "openstack segment update --is_enabled True SEGMENT",
     .no_fence_device = MSK_FINDING_WARNING,
     .no_fence_device_risk =
-        "a host that only lost its network runs on, and its instances run twice",
+        "a host that only lost its network runs on, and unless a storage heartbeat shows that, its "
+        "instances run twice",
 };
 
 static const MskSiteKind kvm_hosts = {

@@ -141,6 +141,12 @@ advise_held(const MskHostRecord *status)
             {0},
             false};
     }
+    if (status->wish.maintenance && msk_host_is_isolated(status)) {
+        return (MskHostAdvice){
+            g_strdup("the end of its maintenance: it was isolated, and keeps its power until then"),
+            "Repair its management network. When it answers again, or to have it recovered, run",
+            msk_remedy(MSK_DO_END_MAINTENANCE, host->name), false};
+    }
     if (status->wish.maintenance) {
         return (MskHostAdvice){
             g_strdup("the end of its maintenance: it is missing, and is not recovered until then"),

@@ -413,14 +413,20 @@ offer_start(const Offer *self)
     }
 }
 
+static void
+offer_network_repair(const Offer *self)
+{
+    add_work_by_hand(self->steps, "Repair the management network",
+                     "Check the host's cable, its switch port and the firewall. Its instances "
+                     "need nothing, and the incident ends when the host is heard again.");
+}
+
 /* The host probably runs, and the engine leaves it alone for now. */
 static void
 offer_for_spared_host(const Offer *self)
 {
     if (self->wait.kind == MSK_WAIT_ISOLATED) {
-        add_work_by_hand(self->steps, "Repair the management network",
-                         "Check the host's cable, its switch port and the firewall. Its instances "
-                         "need nothing, and the incident ends when the host is heard again.");
+        offer_network_repair(self);
     } else {
         add_work_by_hand(self->steps, "Watch the host boot",
                          "If it is back in time, the engine starts its instances there.");
@@ -635,6 +641,9 @@ msk_next_steps(const MskStepFacts *facts)
         offer_for_left_instances(&self);
     } else if (kind == MSK_DO_RETURN) {
         offer_return(&self);
+    } else if (kind == MSK_DO_END_MAINTENANCE && msk_host_is_isolated(host)) {
+        offer_network_repair(&self);
+        offer(&self, ALTERNATIVE, kind, "When it answers again, or to have it recovered.");
     } else if (kind == MSK_DO_END_MAINTENANCE) {
         offer_start(&self);
         offer(&self, ALTERNATIVE, kind, "To have its instances evacuated instead.");

@@ -19,6 +19,7 @@ enum {
     OBSERVER = 1 << 9,
     BLOCKLIST = 1 << 10,
     UNACCEPTED = 1 << 11,
+    ISOLATED = 1 << 12,
 };
 
 static GPtrArray *
@@ -52,6 +53,7 @@ steps_of(MskHostState state, const char *gate, unsigned flags)
                                 .is_released = flags & RELEASED};
     record.evidence.absence = (flags & ALIVE) ? MSK_ABSENCE_NONE : MSK_ABSENCE_FAILED;
     record.power.had_power = record.evidence.is_unreported = flags & HAS_POWER;
+    record.evidence.isolated_at.us = (flags & ISOLATED) ? now.us : 0;
     if (flags & CONFIRMED) {
         record.evidence.proof_kind = record.evidence.proof_source = confirmed;
         record.evidence.proof_at = now;
@@ -97,6 +99,8 @@ test_each_state_has_its_steps(void)
         {MSK_HOST_SUSPECT, RELEASED, "storm", "Check the network;[Pause recovery]"},
         {MSK_HOST_SUSPECT, 0, "paused", ""}, /* the pause has just ended */
         {MSK_HOST_SUSPECT, MAINTENANCE, NULL, "Power on;[End maintenance]"},
+        {MSK_HOST_SUSPECT, MAINTENANCE | ISOLATED, NULL,
+         "Repair the management network;[End maintenance]"},
         {MSK_HOST_EVACUATING, 0, NULL, ""},
         {MSK_HOST_EVACUATING, NO_ROOM, NULL, "Make room;Retry now;[Cancel recovery]"},
         {MSK_HOST_EVACUATING, NO_ROOM | CANCELLED, NULL, "Power on;[Retry now]"},

@@ -280,7 +280,8 @@ msk_fence_device_set(MskFenceDevice *self, const char *name, const char *value, 
     if (strcmp(name, "timeout") == 0) {
         return read_number(name, value, MSK_FENCE_MAX_TIMEOUT_S, &self->timeout_s, error);
     }
-    if (strcmp(name, MSK_HEARTBEAT_ONLY) == 0 && !msk_parse_bool(value, &self->is_heartbeat_only)) {
+    if (strcmp(g_ptr_array_index(self->names, self->names->len - 1), MSK_HEARTBEAT_ONLY) == 0 &&
+        !msk_parse_bool(value, &self->is_heartbeat_only)) {
         return refuse(error, "%s has to be true or false", name);
     }
     return add_input(self, name, value, error);

@@ -152,8 +152,8 @@ msk_check_confirm_off(const MskOperator *self, const MskHostRecord *status, GErr
         return msk_refuse(
             status, error,
             "is isolated, so its instances are probably running; nothing was changed. "
-            "To power it off, run: masakari-manage host fence %s. If you have seen "
-            "that it is off, add --force",
+            "If you have powered it off since, add --force. If it has a fence device that "
+            "works, this powers it off: masakari-manage host fence %s",
             name);
     }
     if (!msk_check_confirmable(status, error) || !check_no_engine(self, status, error) ||

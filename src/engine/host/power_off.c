@@ -117,10 +117,12 @@ was_lost_after_switch_began(const MskHostRecord *fenced, const MskHostRecord *lo
                MSK_FASTEST_REPORT_US;
 }
 
+/* A host that goes on writing its storage heartbeat has not lost its power. */
 static bool
 may_have_hit(const MskHostRecord *fenced, const MskHostRecord *lost)
 {
-    return was_lost_after_switch_began(fenced, lost) && fenced->power.switch_ended_at.us != 0 &&
+    return lost->evidence.isolated_at.us == 0 && was_lost_after_switch_began(fenced, lost) &&
+           fenced->power.switch_ended_at.us != 0 &&
            msk_age_us(fenced->power.switch_ended_at, lost->power.missed_at) <= MSK_SAME_CAUSE_US &&
            !has_name(fenced->power.lost_with, lost->host->name) && fenced->power.victim == NULL;
 }

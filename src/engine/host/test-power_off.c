@@ -34,6 +34,7 @@ enum {
     RELEASED = 1 << 20,
     REQUESTED = 1 << 21, /* host fence */
     FORCED = 1 << 22,
+    ISOLATED = 1 << 25, /* for longer than isolation_timeout */
     /* Options. */
     NEEDS_RELEASE = 1 << 23,
     NO_HOLD = 1 << 24, /* hold_simultaneous_failures = false */
@@ -81,6 +82,9 @@ static const Case switches[] = {
      .other_missing_s = 900},
     {"it was lost just after another host's switch", QUERIES(DEVICE),
      .flags = UNIDENTIFIED | UNREAD, .other = FENCED, .other_missing_s = 70,
+     .other_switched_s = 15},
+    {"but it has written its storage heartbeat since", POWER_OFF,
+     .flags = UNIDENTIFIED | UNREAD | ISOLATED, .other = FENCED, .other_missing_s = 70,
      .other_switched_s = 15},
     {"it was lost long after that", POWER_OFF, .flags = UNIDENTIFIED, .other = FENCED,
      .other_missing_s = 70, .other_switched_s = 45},
@@ -226,6 +230,7 @@ new_host(const Case *row, int missing_s)
                          : flags & REQUESTED ? MSK_FENCE_REQUESTED
                                              : MSK_FENCE_BY_RULES;
     record->evidence.is_unreported = flags & SILENT;
+    record->evidence.isolated_at = ago(flags & ISOLATED ? missing_s : 0);
     if (!(flags & SILENT)) {
         record->evidence.reported_at = ago(flags & HEARD_SINCE ? 900 : missing_s);
         record->evidence.fresh_until = msk_time_add(record->evidence.reported_at, MSK_SECONDS(30));

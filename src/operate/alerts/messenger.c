@@ -60,7 +60,10 @@ add_needs(json_t *needs, const MskIncidentHost *host)
         g_strconcat(host->uuid, " ", host->is_current ? need_of_host(host) : "instances", NULL);
     g_autofree char *hold = g_strconcat(host->uuid, " hold", NULL);
 
-    msk_json_put(needs, key, json_true());
+    msk_json_put(needs, key,
+                 host->is_current && host->prevention != NULL
+                     ? json_integer(host->next_at_us / G_USEC_PER_SEC)
+                     : json_true());
     if (host->prevention != NULL) {
         msk_json_put(needs, hold, json_true()); /* the pause that prevents it is no news */
     }

@@ -8,6 +8,7 @@ enum {
     RESTART_S = 8,    /* an instance that is back by then gets one message */
     QUIET_S = 60,     /* a failure within this time would continue the incident */
     GROWTH_S = 120,
+    WARNING_S = 130, /* an operator gets two minutes to prevent a power-off */
 };
 
 #define FORMAT "{s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:O}"
@@ -58,6 +59,20 @@ has_untold(const MskIncidentMemory *memory, json_t *keys)
     return false;
 }
 
+static bool
+is_power_off_near(const MskIncidentMemory *memory, json_t *needs, int64_t now_s)
+{
+    for (void *at = json_object_iter(needs); at != NULL; at = json_object_iter_next(needs, at)) {
+        const json_t *deadline = json_object_iter_value(at);
+
+        if (json_is_integer(deadline) && json_integer_value(deadline) - now_s <= WARNING_S &&
+            json_object_get(memory->told, json_object_iter_key(at)) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A series of crashes ends after each restart. So only its first end is announced at once. */
 static bool
 is_end_due(const MskIncidentMemory *memory, const MskIncidentFacts *facts, int64_t now_s)
@@ -90,7 +105,8 @@ choose_while_open(const MskIncidentMemory *memory, const MskIncidentFacts *facts
     }
     if (has_new_need) {
         return has_passed(memory->need_seen_s, GATHER_S, now_s) &&
-                       has_passed(memory->need_sent_s, GROWTH_S, now_s)
+                       (has_passed(memory->need_sent_s, GROWTH_S, now_s) ||
+                        is_power_off_near(memory, facts->needs, now_s))
                    ? MSK_INCIDENT_NEEDS_OPERATOR
                    : MSK_NO_MESSAGE;
     }

@@ -30,8 +30,10 @@ typedef struct {
     bool is_power_cut;    /* several hosts have booted, and more may follow */
     bool may_be_isolated; /* in a moment it is known whether a host has failed at all */
     json_t *failures;     /* an object with a key for each host that has failed as a whole */
-    json_t *needs;        /* the same for each thing that an operator has to do */
+    json_t *needs;        /* the same for each thing that an operator has to do; see below */
 } MskIncidentFacts;
+/* The value of a need is true, or the second in which a host is powered off unless somebody acts.
+ */
 
 /* What is remembered of an incident. Times are seconds since the epoch. */
 typedef struct {

@@ -14,7 +14,8 @@ typedef struct {
     /* "SECOND:STATE". A small letter is a failed host, and a capital one a need. "?" is not
      * counted,
      * "." has ended, "-" is harmless, "!" a power cut, and with "~" an instance crashes and is back
-     * every 4 s. With "%" a storage heartbeat is being read. */
+     * every 4 s. With "%" a storage heartbeat is being read. The need "P" is a power-off in second
+     * 200. */
     const char *states;
     const char *messages;
 } Case;
@@ -32,6 +33,8 @@ static const Case cases[] = {
     {"confirmed-but-no-room", "0:a 30:aA 300:a 320:aB", "began@2 needs@32 needs@322"},
     {"a-rack", "0:a 9:ab 20:abc 30:abcA 39:abcAB 50:abcABC 400:abc.",
      "began@2 needs@32 needs@152 ended@402"},
+    {"a-power-off-cannot-wait", "0:aA 30:abAP", "began@2 needs@70"},
+    {"a-power-off-is-near-at-once", "0:aA 100:abAP", "began@2 needs@102"},
     {"a-further-host", "0:aA 300:abA", "began@2 began@300"},
     {"a-host-right-after-the-end", "0:a 20:a. 50:ab 70:ab.", "began@2 ended@22 began@52 ended@130"},
     {"a-short-false-alarm", "0:a 1:a.-", ""},
@@ -63,9 +66,10 @@ step(json_t **stored, const char *state, int64_t since_s, int64_t now_s)
     }
     for (const char *at = state; g_ascii_isalpha(*at); at++) {
         const char key[] = {*at, '\0'};
+        json_t *value = *at == 'P' ? json_integer(EPOCH_S + 200) : json_true();
 
-        g_assert_cmpint(
-            json_object_set_new(g_ascii_islower(*at) ? failures : needs, key, json_true()), ==, 0);
+        g_assert_cmpint(json_object_set_new(g_ascii_islower(*at) ? failures : needs, key, value),
+                        ==, 0);
     }
     MskIncidentMessage message = msk_next_message(&memory, &facts, now_s);
 

@@ -173,7 +173,7 @@ msk_incident_host_read_evidence(MskIncidentHost *self, const MskIncidentHostFact
     add_heartbeat(self);
     add_contact(self, &contact);
     if (self->is_isolated && record->evidence.isolated_at.us != 0) {
-        add(self, "storage_heartbeat", "Its storage heartbeat was found to be advancing",
+        add(self, "storage_heartbeat", "Its storage heartbeat first showed that it is isolated",
             record->evidence.isolated_at);
     }
     if (!msk_host_is_alive(record)) {

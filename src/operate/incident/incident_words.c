@@ -56,7 +56,7 @@ tell_missing(const MskIncidentHost *self)
 
     if (self->is_isolated) {
         return record->evidence.isolated_at.us != 0 ? ISOLATED
-                   ": it does not answer, but still writes its storage heartbeat, so its "
+                   ": it does not answer, but has written its storage heartbeat since, so its "
                    "instances are probably working."
                                                     : ISOLATED
                    ": it does not answer, but its cluster still sees it, so its instances "

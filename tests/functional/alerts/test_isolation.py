@@ -75,7 +75,7 @@ def test_one_message_calls_a_person_and_the_incident_ends_by_itself(is_reported)
         called = pager.first(needs_operator=True)
         assert called["summary"] == "cmp1 is isolated: 2 instances unreachable, needs you"
         told = " ".join(called["lines"])
-        assert "still writes its storage heartbeat" in told and "host fence cmp1" in told
+        assert "has written its storage heartbeat" in told and "host fence cmp1" in told
         assert called["counts"]["will_lose_disk"] == 0 and "in the evacuation" not in told
 
         host = Ops(site.rest).get("incidents")["incidents"][0]["hosts"][0]
