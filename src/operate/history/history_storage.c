@@ -61,9 +61,10 @@ msk_history_note_storage_event(MskHistoryBuilder *self, const MskEvent *event)
     const char *stalled = msk_event_get(event, "instances");
     bool was_blocked = g_hash_table_remove(self->blocked, event->host_uuid);
 
-    /* A host that boots while it is still on Ceph's blocklist has not failed again. */
+    /* A host that is back while it is still on Ceph's blocklist has not failed again. Its instances
+     * are in the entry of the failure for which it was blocked. */
     if (is_lost && msk_event_get(event, "blocked") != NULL &&
-        (stalled == NULL || *stalled == '\0') && !has_open_loss(self, event->host_uuid)) {
+        !has_open_loss(self, event->host_uuid)) {
         (void) g_hash_table_add(self->blocked, event->host_uuid); /* a set */
         return NULL;
     }
