@@ -307,7 +307,8 @@ was_moved_away(const void *item, const void *uuid)
 }
 
 /* An evacuated host that boots reports the instances that it had. Each has a record until the
- * engine has looked it up, a moment later. */
+ * engine has looked it up, a moment later. The old copies on a host that the blocklist has fenced
+ * are also reported as lacking their storage. */
 static bool
 remove_echoes(MskDownList *self, MskStore *store, const MskHostRecord *host, MskRecordTime now,
               GError **error)
@@ -316,10 +317,12 @@ remove_echoes(MskDownList *self, MskStore *store, const MskHostRecord *host, Msk
 
     for (unsigned i = self->records->len; i > 0; i--) {
         const MskInstanceRecord *record = g_ptr_array_index(self->records, i - 1);
+        bool may_be_echo =
+            record->state == MSK_DOWN_STORAGE_FAILED ||
+            (record->state == MSK_DOWN_WAITING && msk_down_was_lost_with_host(record) &&
+             msk_age_us(record->since, now) <= ECHO_US);
 
-        if (record->state != MSK_DOWN_WAITING || !msk_down_was_lost_with_host(record) ||
-            record->has_left || msk_age_us(record->since, now) > ECHO_US ||
-            !g_str_equal(record->host_uuid, host->host->uuid)) {
+        if (!may_be_echo || record->has_left || !g_str_equal(record->host_uuid, host->host->uuid)) {
             continue;
         }
         if (origins == NULL &&
