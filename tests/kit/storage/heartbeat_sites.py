@@ -110,11 +110,18 @@ class HeartbeatChain(BmcChain, CephChain):
         self.take_back(name)
 
 
+class WholeCluster(Cluster):
+    """A host that boots joins all others, and is never a member on its own."""
+
+    def wait_members(self, names: list[str], timeout: float = 120) -> None:
+        super().wait_members(list(HOSTS), timeout)
+
+
 class CorosyncChain(HeartbeatChain):
     """The same with Corosync and host monitors, but without Pacemaker."""
 
     def _make_cluster(self, binds: list[pathlib.Path]) -> Cluster:
-        return Cluster(HOSTS, pacemaker=False, binds=binds)
+        return WholeCluster(HOSTS, pacemaker=False, binds=binds)
 
     def _start_monitors(self, name: str) -> None:
         super()._start_monitors(name)
