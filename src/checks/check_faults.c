@@ -84,7 +84,7 @@ msk_host_setup(const MskCheckRun *run, const MskHostDevices *devices)
     return setup;
 }
 
-/* The monitors of a host that is away say nothing of its set-up, so it keeps its last forecast. */
+/* A missing host sends no check-ins, so its last forecast is kept. */
 void
 msk_check_faults(MskCheck *self)
 {

@@ -2,8 +2,8 @@
 #pragma once
 
 /*
- * beat_table: the hosts whose storage heartbeat this engine reads, and what it has read. Whoever
- * asks for a host's verdict has it read for a while; failure/beat_watch.c does that.
+ * beat_table: the storage heartbeats that this engine has read. A request for a host's verdict
+ * makes failure/beat_watch.c read that host's heartbeat for a while.
  *
  * Threads: any.
  */
