@@ -7,7 +7,7 @@ from kit.product.doctor import doctor, one
 from kit.product.findings import check_in
 from kit.product.recovery_site import Site
 
-SUBJECT = "storage heartbeat"
+SUBJECT = "storage heartbeat:"
 FSID = "5f1c0e52-7a34-4c1e-9b0a-0d6f3f6c119e"
 HOSTS = ("good", "stuck", "cloned", "gone", "refused", "older")
 AGENT = """#!/bin/sh
