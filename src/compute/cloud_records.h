@@ -168,6 +168,7 @@ typedef struct {
     char *id;
     bool is_proxy;    /* its nova-compute only drives other machines, as with Ironic */
     bool has_servers; /* when its nova-compute last counted them */
+    int64_t version;  /* 8002002 for QEMU 8.2.2; 0: not known */
     /* Set by msk_compute_read_room(). */
     bool is_read;
     bool is_partial;   /* its inventory is, so its room is not known */

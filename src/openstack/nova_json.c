@@ -682,6 +682,7 @@ msk_nova_parse_hypervisor_ids(const char *body, size_t length, GPtrArray *into, 
             one->is_proxy =
                 type != NULL && (g_str_equal(type, "ironic") || g_str_has_prefix(type, "VMware"));
             one->has_servers = json_integer_value(json_object_get(object, "running_vms")) > 0;
+            one->version = json_integer_value(json_object_get(object, "hypervisor_version"));
             g_ptr_array_add(into, one);
         }
     }

@@ -1206,9 +1206,32 @@ open_live_migration(SimServer *server, SimHost *target, const char *status)
 
 /* Nova accepts the request before its scheduler and both hosts have checked it. */
 static bool
-migrate(SimServer *server, SimHost *wanted, GError **error)
+is_compatible(const SimHost *target, const SimHost *source)
+{
+    return target->cpu >= source->cpu && target->n_upgrades >= source->n_upgrades;
+}
+
+/* The conductor passes over a host that is not compatible, also over one that the request names. */
+static SimHost *
+choose_live_target(const SimServer *server, SimHost *wanted)
 {
     SimHost *target = choose_host(server, wanted);
+
+    for (unsigned i = 0; target != NULL && !is_compatible(target, server->host); i++) {
+        if (wanted != NULL || i == cloud.n_hosts) {
+            return NULL;
+        }
+        if (&cloud.hosts[i] != server->host && passes_filters(server, &cloud.hosts[i])) {
+            target = &cloud.hosts[i];
+        }
+    }
+    return target;
+}
+
+static bool
+migrate(SimServer *server, SimHost *wanted, GError **error)
+{
+    SimHost *target = choose_live_target(server, wanted);
 
     if (server->task_state != NULL || server->vm_state != MSK_VM_ACTIVE) {
         return refuse(error, MSK_ERROR_CONFLICT, "it cannot be migrated in its present state");
@@ -1520,6 +1543,9 @@ describe(SimServer *server)
     if (server->is_excluded) {
         g_hash_table_insert(self->metadata, g_strdup("HA_Exclude"), g_strdup("True"));
     }
+    if (server->stays_in_place) {
+        g_hash_table_insert(self->metadata, g_strdup("HA_MoveForRoom"), g_strdup("False"));
+    }
     if (server->start_order != 0) {
         self->project = g_strdup_printf("project%u", server->project);
         g_hash_table_insert(self->metadata, g_strdup("HA_StartOrder"),
@@ -1816,7 +1842,10 @@ list_hypervisors(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *c
         return NULL;
     }
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
-        g_ptr_array_add(answer, msk_hypervisor_new(cloud.hosts[i].name, cloud.hosts[i].name));
+        MskHypervisor *one = msk_hypervisor_new(cloud.hosts[i].name, cloud.hosts[i].name);
+
+        one->version = 8002002 + cloud.hosts[i].n_upgrades * INT64_C(1000000);
+        g_ptr_array_add(answer, one);
     }
     return end_list(fault, error) ? g_steal_pointer(&answer) : NULL;
 }

@@ -53,6 +53,8 @@ typedef struct SimHost {
     bool starts_hang;         /* a plain KVM host has lost a storage that no probe covers */
     bool monitor_dead;        /* it neither checks in nor reports its storage */
     bool full;                /* takes no servers */
+    unsigned cpu;             /* its generation; no guest is live-migrated to an older one */
+    unsigned n_upgrades;      /* of its QEMU; the same */
     unsigned slots;           /* servers that Placement lets it have; 0: any number */
     bool holds_moves;         /* evacuations to it and live migrations from it do not end */
     bool stuck;               /* Nova refuses to change its service */
@@ -177,6 +179,7 @@ typedef struct {
     bool has_vtpm;
     bool has_gpu; /* Nova accepts its live migration, and fails that later */
     bool has_sev;
+    bool stays_in_place;  /* HA_MoveForRoom=False */
     unsigned n_snapshots; /* in libvirt */
     bool has_share;
     bool has_never_run;

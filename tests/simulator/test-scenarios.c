@@ -964,6 +964,12 @@ happen(void *data)
         if (strcmp(state, words[4]) != 0) {
             sim_fail("the work of %s is %s, not %s", words[3], state, words[4]);
         }
+    } else if (strcmp(words[2], "expect-migrations") == 0) {
+        int64_t n_migrations = sim_find_server(words[3])->live_migration.id;
+
+        if (n_migrations != strtol(words[4], NULL, 10)) {
+            sim_fail("%s has had %d live migrations", words[3], (int) n_migrations);
+        }
     } else if (strcmp(words[2], "expect-observed") == 0) {
         check_observations(words[3]);
     } else if (strcmp(words[2], "expect-step") == 0) {
@@ -1058,6 +1064,7 @@ set_server(SimServer *server, const char *word)
                  {"post-copy", &server->has_post_copy},
                  {"gpu", &server->has_gpu},
                  {"sev", &server->has_sev},
+                 {"stays-in-place", &server->stays_in_place},
                  {"share", &server->has_share},
                  {"local-disk", &server->has_local_disk},
                  {"second-pool", &server->is_in_second_pool},
@@ -1159,6 +1166,8 @@ add_host(char **words)
     host->reserved = g_strv_contains((const char *const *) words, "reserved");
     host->disabled = host->reserved;
     host->full = g_strv_contains((const char *const *) words, "full");
+    host->cpu = g_strv_contains((const char *const *) words, "new-cpu") ? 1 : 0;
+    host->n_upgrades = g_strv_contains((const char *const *) words, "new-qemu") ? 1 : 0;
     host->stuck = g_strv_contains((const char *const *) words, "stuck");
     for (char **word = words; *word != NULL; word++) {
         if (g_str_has_prefix(*word, "slots=")) {

@@ -86,8 +86,11 @@ typedef struct MskWorkBackend {
     void (*read_progress)(const MskRecoveryContext *context, const MskWorkStep *step,
                           MskMigrationProgress *ret);
     /** explain: (nullable) for a request that was accepted, and has had no effect.
+     *  @ret_was_aborted: (out) false before. Set if the backend or its operator has ended a live
+     *  migration that was running.
      *  Returns: (transfer full) (nullable) the cause, if there is a better one than observe()'s. */
-    char *(*explain)(const MskRecoveryContext *context, const MskWorkStep *step);
+    char *(*explain)(const MskRecoveryContext *context, const MskWorkStep *step,
+                     bool *ret_was_aborted);
     /** request: carries out the action of @step, with msk_work_act(), or skips the step. */
     MskActResult (*request)(const MskWorkClaim *claim, MskWorkStep *step, MskComputeCall *ret_call,
                             GError **error);

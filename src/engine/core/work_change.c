@@ -87,6 +87,10 @@ msk_work_store_step(MskRecordChange *change, MskWork *work, const MskWorkStep *s
     msk_event_set(event, "instance", step->instance_uuid);
     msk_event_set(event, "step", text);
     msk_event_set(event, "status", msk_step_state_name(step->state));
+    msk_event_set(event, MSK_DETAIL_FAILED_FROM,
+                  step->blame != MSK_BLAME_NOTHING ? step->source : NULL);
+    msk_event_set(event, MSK_DETAIL_REFUSED_BY,
+                  step->blame == MSK_BLAME_TARGET ? step->target : NULL);
 }
 
 void

@@ -167,6 +167,9 @@ add_placement(MskSurvey *survey, const GPtrArray *hypervisors, GPtrArray *unsure
         const MskHypervisor *hypervisor = g_ptr_array_index(hypervisors, i);
         MskTarget *host = g_hash_table_lookup(survey->by_name, hypervisor->host);
 
+        if (host != NULL) {
+            host->hypervisor_version = hypervisor->version;
+        }
         if (host != NULL && host->uuid == NULL && hypervisor->is_proxy) {
             exclude_proxy(host);
         }
@@ -278,6 +281,7 @@ recall_hypervisors(MskNovaState *state)
             MskHypervisor *same = msk_hypervisor_new(one->host, one->id);
 
             same->is_proxy = one->is_proxy;
+            same->version = one->version;
             g_ptr_array_add(copy, same);
         }
     }

@@ -319,7 +319,7 @@ read_progress(const MskRecoveryContext *context, const MskWorkStep *step, MskMig
 /* Nova records what fails before the copy as an event of the action. Of the copy itself it keeps
  * only the status. */
 static char *
-explain(const MskRecoveryContext *context, const MskWorkStep *step)
+explain(const MskRecoveryContext *context, const MskWorkStep *step, bool *ret_was_aborted)
 {
     const char *uuid = step->instance_uuid;
     g_autoptr(GPtrArray) actions = msk_compute_list_actions(context->compute, NULL, uuid, NULL);
@@ -334,6 +334,7 @@ explain(const MskRecoveryContext *context, const MskWorkStep *step)
     g_autofree char *status =
         action != NULL && step->action == MSK_STEP_MIGRATE ? read_last_status(context, uuid) : NULL;
 
+    *ret_was_aborted = g_strcmp0(status, "cancelled") == 0;
     return msk_migration_state(status) != MSK_MIGRATION_FAILED
                ? NULL
                : g_strdup_printf("Nova shows its migration as '%s'; the log of nova-compute on %s "

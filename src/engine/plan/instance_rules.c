@@ -159,6 +159,15 @@ read_numbers(const MskInstanceRules *self, const MskServer *server, MskInstance 
     instance->start_delay_s = delay.value;
 }
 
+static bool
+stays_in_place(const MskServer *server, MskInstance *instance)
+{
+    bool may_move = true;
+
+    check_bool(server, MSK_MOVE_FOR_ROOM_KEY, instance);
+    return msk_server_read_bool(server, MSK_MOVE_FOR_ROOM_KEY, &may_move) && !may_move;
+}
+
 void
 msk_instance_rules_apply(const MskInstanceRules *self, const MskServer *server,
                          MskInstance *instance)
@@ -169,6 +178,8 @@ msk_instance_rules_apply(const MskInstanceRules *self, const MskServer *server,
     instance->disk_loss = self->host.shares_disks ? MSK_DISK_KEPT : instance->disk_loss;
     instance->is_marked = msk_server_is_marked(server, self->host.ha_key);
     instance->is_restarted = self->restarts_all || msk_server_is_marked(server, self->restart_key);
+    instance->is_locked = server->locked;
+    instance->stays_in_place = stays_in_place(server, instance);
     read_numbers(self, server, instance);
     MskReason exclusion = find_exclusion(self, server, instance);
 

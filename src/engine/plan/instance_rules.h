@@ -10,6 +10,9 @@
 /* Without Nova, instances that have the same value here are kept on different hosts. */
 #define MSK_APART_KEY "HA_AntiAffinity"
 
+/* With False, the instance is not live-migrated to make room for another. */
+#define MSK_MOVE_FOR_ROOM_KEY "HA_MoveForRoom"
+
 #define MSK_START_ORDER_KEY   "HA_StartOrder"
 #define MSK_START_DELAY_KEY   "HA_StartDelay"
 #define MSK_MAX_START_ORDER   9999

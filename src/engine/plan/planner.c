@@ -27,6 +27,8 @@ msk_target_free(MskTarget *self)
     g_free(self->stalled);
     g_free(self->zone);
     msk_room_choice_clear(&self->kept);
+    g_clear_pointer(&self->refused_by, g_hash_table_unref);
+    g_clear_pointer(&self->unmigrated, g_hash_table_unref);
     g_clear_pointer(&self->instances, g_ptr_array_unref);
     g_free(self);
 }

@@ -77,6 +77,11 @@ typedef struct MskInstance {
     char *apart;           /* (nullable) the anti-affinity group that its metadata name */
     const MskGroup *group; /* (nullable) set by the survey, which owns it */
 
+    /* For live migrations only. */
+    bool avoids_doubtful_targets; /* in this plan; see live_doubts.h */
+    bool is_locked;
+    bool stays_in_place; /* its metadata forbid moving it to make room for another */
+
     void *record; /* the backend's own */
     GDestroyNotify free_record;
 } MskInstance;
@@ -117,6 +122,11 @@ typedef struct {
     MskReason hold;          /* by the database and the options */
     MskReason lapse;         /* the gravest of that and of the findings */
     MskReason restart_lapse; /* why an instance that crashes here would not be restarted */
+
+    /* For live migrations from it; see live_doubts.h. */
+    int64_t hypervisor_version; /* 0: not known */
+    GHashTable *refused_by;     /* (nullable) the names of targets */
+    GHashTable *unmigrated;     /* (nullable) the uuids of its instances */
 
     /* From the backend: */
     GPtrArray *instances; /* (nullable) MskInstance; NULL: not listed */

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "engine/plan/live_doubts.h"
+
 /* ---- whether an instance may go to a host ------------------------------------------------ */
 
 MskDemand
@@ -12,6 +14,7 @@ msk_demand(const MskVerdict *verdict)
 
     return (MskDemand){.instance = instance,
                        .source = verdict->source,
+                       .avoids_doubtful_targets = instance->avoids_doubtful_targets,
                        .zone = instance->is_pin_known ? instance->zone : verdict->source->zone};
 }
 
@@ -88,6 +91,9 @@ msk_room_suits(const MskRoom *self, const MskDemand *demand, const MskSlot *slot
     const MskInstance *instance = demand->instance;
     const MskTarget *host = slot->host;
 
+    if (demand->avoids_doubtful_targets && msk_is_doubtful_target(host, demand->source)) {
+        return MSK_FIT_CLOSED;
+    }
     if (demand->zone != NULL && host->zone != NULL && strcmp(host->zone, demand->zone) != 0 &&
         !(demand->reserved != NULL && host->joins_any_zone)) {
         return MSK_FIT_OTHER_ZONE;

@@ -34,6 +34,7 @@ typedef struct {
     const MskSlot *reserved; /* (nullable) only there */
     const char *zone;        /* (nullable) */
     bool takes_last_resort;
+    bool avoids_doubtful_targets;    /* see live_doubts.h */
     const MskInstance *on_behalf_of; /* (nullable) the instance for which it makes room */
     MskSlot *slot;                   /* (nullable) */
 } MskDemand;

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "engine/plan/live_doubts.h"
 #include "engine/plan/room.h"
 
 /* Checks of an instance against a host, for each host and each number of migrations. */
@@ -45,7 +46,8 @@ typedef struct {
     Move moves[MSK_MAX_ROOM_MOVES];
     unsigned n_moves;
     int effort;
-    bool allows_chains; /* a migration may make room for another */
+    bool allows_chains;        /* a migration may make room for another */
+    const MskInstance *spared; /* (nullable) only less important instances are moved */
 } State;
 
 bool
@@ -263,6 +265,7 @@ may_migrate(const State *self, const MskInstance *instance, const MskTarget *hom
     const MskGroup *group = instance->group;
 
     return home->uuid != NULL && home->is_usable && instance->should_run && !instance->is_leaving &&
+           !instance->stays_in_place && !msk_has_failed_to_migrate(instance, home) &&
            instance->error == MSK_NOT_IN_ERROR && instance->doubt != MSK_REASON_PASSTHROUGH &&
            (group == NULL || (group->policy != MSK_GROUP_AFFINITY && !group->is_incomplete)) &&
            (unmovable == NULL || !g_hash_table_contains(unmovable, instance->uuid));
@@ -274,6 +277,7 @@ demand_of_resident(const State *self, const MskInstance *instance, const MskSlot
     MskDemand demand = msk_demand(&(MskVerdict){.instance = instance, .source = home->host});
 
     demand.on_behalf_of = self->waiting.instance;
+    demand.avoids_doubtful_targets = true;
     return demand;
 }
 
@@ -312,6 +316,13 @@ find_targets(const State *self, Resident *resident)
     }
 }
 
+/* A lock says that an operator or the owner wants the instance left alone. */
+static bool
+is_more_important(const MskInstance *one, const MskInstance *other)
+{
+    return one->is_locked != other->is_locked ? one->is_locked : msk_plan_outranks(one, other);
+}
+
 static int
 largest_first(const void *a, const void *b)
 {
@@ -323,6 +334,9 @@ largest_first(const void *a, const void *b)
             return left->needs.of[k] > right->needs.of[k] ? -1 : 1;
         }
     }
+    if (is_more_important(left, right) || is_more_important(right, left)) {
+        return is_more_important(left, right) ? 1 : -1;
+    }
     return strcmp(left->uuid, right->uuid);
 }
 
@@ -331,13 +345,16 @@ list_residents(const State *self, Host *host)
 {
     const GPtrArray *instances = host->slot->host->instances;
 
+    clear_host(host);
     host->residents = g_array_new(FALSE, FALSE, sizeof(Resident));
+    host->largest = (MskAmounts){0};
     for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
         const MskInstance *instance = g_ptr_array_index(instances, i);
         Resident resident = {.demand = demand_of_resident(self, instance, host->slot),
                              .home = host->slot};
 
-        if (!may_migrate(self, instance, host->slot->host)) {
+        if (!may_migrate(self, instance, host->slot->host) ||
+            (self->spared != NULL && !is_more_important(self->spared, instance))) {
             continue;
         }
         find_targets(self, &resident);
@@ -467,7 +484,7 @@ try_hosts(State *self, unsigned n_moves, bool allows_chains)
 
 /* Chains have so many branches that they could use up the effort before a plain way is found. */
 static MskSlot *
-find_moves(State *self)
+find_fewest_moves(State *self)
 {
     MskSlot *slot = NULL;
 
@@ -479,6 +496,47 @@ find_moves(State *self)
         slot = slot == NULL && n > 1 ? try_hosts(self, n, true) : slot;
     }
     return slot;
+}
+
+/* Returns: (nullable) */
+static const MskInstance *
+find_most_important(const State *self)
+{
+    const MskInstance *found = NULL;
+
+    for (unsigned i = 0; i < self->n_moves; i++) {
+        const MskInstance *instance = self->moves[i].demand.instance;
+
+        found = found == NULL || is_more_important(instance, found) ? instance : found;
+    }
+    return found;
+}
+
+/* Each search spares the most important instance that the one before it has moved, and its equals.
+ * The last way that was found is taken. */
+static MskSlot *
+find_moves(State *self)
+{
+    MskSlot *best = NULL;
+    Move moves[MSK_MAX_ROOM_MOVES];
+    unsigned n_moves = 0;
+
+    do {
+        MskSlot *slot = find_fewest_moves(self);
+
+        if (slot == NULL) {
+            break;
+        }
+        best = slot;
+        n_moves = self->n_moves;
+        memcpy(moves, self->moves, sizeof moves);
+        self->spared = find_most_important(self);
+        undo_moves(self, 0);
+    } while (self->spared != NULL);
+    for (unsigned i = 0; i < n_moves; i++) {
+        push_move(self, moves[i]);
+    }
+    return best;
 }
 
 /* ---- a proposal that was made before ----------------------------------------------------- */

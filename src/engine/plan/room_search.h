@@ -2,7 +2,8 @@
 #pragma once
 
 /*
- * room_search: looks for the fewest live migrations after which a waiting instance fits.
+ * room_search: looks for live migrations after which a waiting instance fits: those of the least
+ * important instances, and of these the fewest.
  *
  * The instance is to go to a host that is too full, so a resident of that host has to go to
  * another. If that one is too full as well, the same applies to it. The search deepens by one

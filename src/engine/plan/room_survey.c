@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/work_backend.h"
+#include "engine/plan/live_doubts.h"
 #include "engine/settings/time_limits.h"
 
 #define LISTING_THREADS 4u
@@ -167,7 +168,8 @@ msk_room_survey_read(MskRoomSurvey *self, GError **error)
         keep_room(self->survey, earlier);
     }
     self->survey->until_us = msk_now_us() + MSK_ROOM_SURVEY_US;
-    if (!msk_survey_read(self->survey, self->context, error)) {
+    if (!msk_survey_read(self->survey, self->context, error) ||
+        !msk_survey_recall_migrations(self->survey, self->context->store, error)) {
         return false;
     }
     /* A plain KVM host that does not answer is simply no target. */
@@ -242,36 +244,9 @@ verify_mobility(MskRoomSurvey *self, const MskRoomProposal *proposal)
     return can_all_move;
 }
 
-/* The planner does not see why a migration has failed, and would propose the same one again. */
-static bool
-recall_failures(MskRoomSurvey *self, GError **error)
-{
-    g_autoptr(GPtrArray) all = NULL;
-
-    if (msk_store_failed_room_work(self->context->store, &all, error) != MSK_STORE_DONE) {
-        return false;
-    }
-    for (unsigned i = 0; i < all->len; i++) {
-        const MskWork *work = g_ptr_array_index(all, i);
-        int64_t age_us = g_get_real_time() - msk_to_wall(work->ordered_at, work->ahead_us).wall_us;
-
-        for (unsigned k = 0; age_us < MSK_KEPT_ROOM_US && k < work->steps->len; k++) {
-            const MskWorkStep *step = g_ptr_array_index(work->steps, k);
-
-            if (step->state == MSK_STEP_FAILED) {
-                g_hash_table_add(self->unmovable, g_strdup(step->instance_uuid));
-            }
-        }
-    }
-    return true;
-}
-
 MskRoomProposal *
 msk_room_survey_propose(MskRoomSurvey *self, MskRoomSearch search, GError **error)
 {
-    if (!recall_failures(self, error)) {
-        return NULL;
-    }
     for (unsigned i = 0; i < MAX_SEARCHES; i++) {
         g_autoptr(MskRoomProposal) proposal = msk_room_search_run(&search, error);
 

@@ -47,7 +47,7 @@ bool msk_room_survey_read(MskRoomSurvey *self, GError **error);
 MskRoomSearch msk_room_survey_search(const MskRoomSurvey *self, const char *instance_uuid);
 
 /** msk_room_survey_propose: msk_room_search_run() without the instances that the backend would not
- *  live-migrate, or has just failed to. */
+ *  live-migrate. */
 MskRoomProposal *msk_room_survey_propose(MskRoomSurvey *self, MskRoomSearch search, GError **error);
 
 /** msk_room_survey_add_step: @move: of such a proposal. */

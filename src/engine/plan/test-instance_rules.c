@@ -108,6 +108,39 @@ test_own_and_flavor_properties(void)
 }
 
 static void
+test_staying_in_place(void)
+{
+    static const struct {
+        const char *own, *of_flavor;
+        bool stays;
+        const char *unreadable;
+    } rows[] = {
+        {NULL, NULL, false, NULL},
+        {"False", NULL, true, NULL},
+        {NULL, "false", true, NULL},
+        {"True", "False", false, NULL},
+        {"never", "False", true, "HA_MoveForRoom"},
+    };
+    MskEngineSettings settings = {.host = host_settings};
+    g_auto(MskInstanceRules) rules = msk_instance_rules(&settings);
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_autoptr(MskServer) server = msk_server_new("s1");
+        MskInstance one = {0};
+
+        g_test_message("row %zu", i);
+        server->flavor_metadata = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+        g_hash_table_insert(server->metadata, g_strdup("HA_MoveForRoom"), g_strdup(rows[i].own));
+        g_hash_table_insert(server->flavor_metadata, g_strdup("HA_MoveForRoom"),
+                            g_strdup(rows[i].of_flavor));
+        msk_instance_rules_apply(&rules, server, &one);
+        g_assert_cmpint(one.stays_in_place, ==, rows[i].stays);
+        g_assert_cmpstr(one.bad_metadata, ==, rows[i].unreadable);
+        g_free(one.bad_metadata);
+    }
+}
+
+static void
 test_shared_paths(void)
 {
     static const struct {
@@ -131,6 +164,7 @@ main(int argc, char **argv)
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/instance_rules/server", test_what_is_made_of_a_server);
     g_test_add_func("/instance_rules/flavor", test_own_and_flavor_properties);
+    g_test_add_func("/instance_rules/in_place", test_staying_in_place);
     g_test_add_func("/instance_rules/paths", test_shared_paths);
     return g_test_run();
 }

@@ -164,6 +164,38 @@ test_a_higher_rank_comes_first(void)
 }
 
 static void
+test_the_least_important_move_first(void)
+{
+    g_auto(Cloud) cloud = {0};
+
+    init_cloud(&cloud, "0 8,4 4 4 2 2,5");
+    cloud.instances[2].priority = 5;
+    assert_says(plan(&cloud, 0), "after 1 live migration: i1 from");
+    cloud.instances[1].is_locked = true;
+    assert_says(plan(&cloud, 0), "after 2 live migrations: i3 from h1 to h2, then i4");
+    cloud.instances[3].stays_in_place = true;
+    assert_says(plan(&cloud, 0), "after 1 live migration: i2 from");
+    cloud.instances[2].is_marked = true;
+    assert_says(plan(&cloud, 0), "after 1 live migration: i2 from");
+    cloud.instances[2].stays_in_place = true;
+    assert_says(plan(&cloud, 0), "after 1 live migration: i1 from");
+}
+
+static void
+test_an_older_hypervisor_takes_only_evacuations(void)
+{
+    g_auto(Cloud) cloud = {0};
+
+    init_cloud(&cloud, "0 8,4 4,6,5");
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        cloud.hosts[i]->hypervisor_version = i == 2 ? 7002000 : 8002002;
+    }
+    assert_says(plan(&cloud, 0), "i1 from h1 to h3");
+    cloud.hosts[2]->free.of[MSK_AMOUNT_MEMORY_MIB] = 8 * GIB;
+    g_assert_true(plan(&cloud, 0).waiting->target == cloud.hosts[2]);
+}
+
+static void
 test_kept_room(void)
 {
     g_auto(Cloud) cloud = {0};
@@ -318,5 +350,7 @@ main(int argc, char **argv)
     g_test_add_func("/room_search/a_higher_rank_comes_first", test_a_higher_rank_comes_first);
     g_test_add_func("/room_search/kept_room", test_kept_room);
     g_test_add_func("/room_search/against_exhaustive_search", test_against_exhaustive_search);
+    g_test_add_func("/room_search/importance", test_the_least_important_move_first);
+    g_test_add_func("/room_search/hypervisor", test_an_older_hypervisor_takes_only_evacuations);
     return g_test_run();
 }

@@ -111,6 +111,34 @@ msk_step_choose_method(MskWorkStep *step, MskDrainMethod wanted, bool is_running
     msk_step_set(step, MSK_STEP_FAILED, cause);
 }
 
+/* @later: as of append_doubt(). */
+static void
+add_to_message(MskWorkStep *step, const char *doubt, unsigned later)
+{
+    g_autoptr(GString) text = g_string_new(step->message);
+
+    g_string_append(text, text->len > 0 ? "; " : "");
+    if (step->is_doubtful) {
+        g_string_append_printf(text, "besides, %s", doubt);
+    } else {
+        append_doubt(text, doubt, later);
+    }
+    msk_step_set(step, step->state, text->str);
+}
+
+void
+msk_step_add_doubt(MskWorkStep *step, const char *doubt)
+{
+    add_to_message(step, doubt, step->fallbacks & step->possible & methods_after(method_of(step)));
+    step->is_doubtful = true;
+}
+
+void
+msk_step_add_warning(MskWorkStep *step, const char *warning)
+{
+    add_to_message(step, warning, 0);
+}
+
 void
 msk_step_limit_fallbacks(MskWorkStep *step)
 {

@@ -17,6 +17,11 @@
 void msk_step_choose_method(MskWorkStep *step, MskDrainMethod wanted, bool is_running,
                             const MskMobility *mobility);
 
+/** msk_step_add_doubt: about the target of a pending move. Its fallbacks apply if that fails. */
+void msk_step_add_doubt(MskWorkStep *step, const char *doubt);
+/** msk_step_add_warning: the same without the fallbacks, for what an outage can have caused. */
+void msk_step_add_warning(MskWorkStep *step, const char *warning);
+
 /** msk_step_limit_fallbacks: to those that its line in the plan shows. */
 void msk_step_limit_fallbacks(MskWorkStep *step);
 

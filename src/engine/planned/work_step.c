@@ -177,6 +177,24 @@ end(const Step *self, MskStepState state, const char *message)
             scope.instance_uuid = NULL;
         }
     }
+    self->step->blame = MSK_BLAME_NOTHING;
+}
+
+/* A request that was lost, and a migration whose host has failed, say nothing about the next try.
+ * @is_refused: by the checks between the two hosts, or during the copy. */
+static void
+note_blame(const Step *self, bool is_refused)
+{
+    MskWorkStep *step = self->step;
+
+    if (step->action != MSK_STEP_MIGRATE || self->has_host_failed) {
+        return;
+    }
+    if (self->given_up != NULL) {
+        step->blame = MSK_BLAME_INSTANCE;
+    } else if (self->is_acknowledged) {
+        step->blame = is_refused && step->target != NULL ? MSK_BLAME_TARGET : MSK_BLAME_INSTANCE;
+    }
 }
 
 /* After the last try of an action. */
@@ -365,6 +383,7 @@ begin(Step *self)
     if (step->state == MSK_STEP_SKIPPED) {
         end(self, MSK_STEP_SKIPPED, step->message);
     } else if (result == MSK_ACT_FAILED && !call.effect_unknown) {
+        note_blame(self, false);
         fail_try(self, error->message);
     }
     return result == MSK_ACT_REFUSED ? g_strdup(error->message) : NULL;
@@ -485,6 +504,7 @@ end_lost(const Step *self, const MskSeen *seen)
     if (msk_step_is_midway(self->step)) {
         msk_step_strand(self->step, text);
     }
+    note_blame(self, false);
     end(self, MSK_STEP_FAILED, self->step->is_harmed ? self->step->message : text);
 }
 
@@ -515,10 +535,12 @@ request_end(const Step *self, const MskSeen *seen)
 static void
 fail_without_effect(const Step *self, const MskSeen *seen)
 {
+    bool was_aborted = false;
     g_autofree char *cause = self->given_up == NULL && self->backend->explain != NULL
-                                 ? self->backend->explain(self->context, self->step)
+                                 ? self->backend->explain(self->context, self->step, &was_aborted)
                                  : NULL;
 
+    note_blame(self, !was_aborted);
     fail_try(self, cause != NULL        ? cause
                    : seen->text != NULL ? seen->text
                                         : "its request has had no effect");

@@ -5,6 +5,7 @@
 #include "base/host_name.h"
 #include "base/text.h"
 #include "engine/core/host_backend.h"
+#include "engine/plan/live_doubts.h"
 #include "engine/plan/steering.h"
 #include "engine/planned/step_method.h"
 #include "engine/settings/time_limits.h"
@@ -124,6 +125,28 @@ take_room(MskTarget *host, const MskInstance *instance)
     }
 }
 
+/* @target: that the planner has chosen, even if the request does not name it. */
+static void
+tell_doubts(MskWorkStep *step, const MskVerdict *verdict, const MskTarget *target)
+{
+    const MskTarget *source = verdict->source;
+
+    if (msk_has_older_hypervisor(target, source)) {
+        g_autofree char *doubt = msk_describe_older_hypervisor(target, source);
+
+        msk_step_add_doubt(step, doubt);
+    } else if (msk_has_refused_migration(target, source)) {
+        g_autofree char *warning =
+            g_strdup_printf("a live migration from %s to %s has failed within the last hour",
+                            source->name, target->name);
+
+        msk_step_add_warning(step, warning);
+    } else if (msk_has_failed_to_migrate(verdict->instance, source)) {
+        msk_step_add_warning(step,
+                             "its live migration has failed or was aborted within the last hour");
+    }
+}
+
 /* Without a scheduler, no instance goes where the estimate says that there is no room. */
 static void
 follow_verdict(const Placing *self, const MskVerdict *verdict)
@@ -149,6 +172,11 @@ follow_verdict(const Placing *self, const MskVerdict *verdict)
             step->target = g_strdup((target != NULL ? target : verdict->target)->name);
         }
     }
+    if (verdict->target != NULL && step->action == MSK_STEP_MIGRATE) {
+        tell_doubts(step, verdict,
+                    step->target != NULL ? msk_survey_host(self->survey, step->target)
+                                         : verdict->target);
+    }
 }
 
 /* ---- all of them ------------------------------------------------------------------------- */
@@ -167,6 +195,8 @@ keep_pending(const Placing *self, MskTarget *host)
         instance->priority += INT64_MIN / 2;
         if (!is_pending_move(step) || !g_str_equal(step->source, host->name)) {
             g_ptr_array_remove_index(host->instances, i - 1);
+        } else {
+            instance->avoids_doubtful_targets = step->action == MSK_STEP_MIGRATE;
         }
     }
 }
@@ -192,6 +222,62 @@ hold_other_rounds(const Placing *self)
     return has_any;
 }
 
+static bool
+has_doubtful_target(const MskCloud *cloud, const MskTarget *source)
+{
+    for (unsigned i = 0; i < cloud->hosts->len; i++) {
+        if (msk_is_doubtful_target(g_ptr_array_index(cloud->hosts, i), source)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns: whether an instance without a target may now go to further hosts. */
+static bool
+allow_doubtful_targets(const Placing *self, const GArray *verdicts)
+{
+    bool has_allowed = false;
+
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
+
+        if (verdict->target == NULL && verdict->instance->avoids_doubtful_targets &&
+            has_doubtful_target(&self->survey->cloud, verdict->source)) {
+            msk_target_find_instance(verdict->source, verdict->instance->uuid)
+                ->avoids_doubtful_targets = false;
+            has_allowed = true;
+        }
+    }
+    return has_allowed;
+}
+
+/* A doubtful target is tried before an instance counts as unmovable.
+ * Returns: (transfer full) (element-type MskVerdict) */
+static GArray *
+plan_round(const Placing *self)
+{
+    GArray *verdicts = msk_survey_plan(self->survey);
+
+    while (allow_doubtful_targets(self, verdicts)) {
+        g_array_unref(verdicts);
+        verdicts = msk_survey_plan(self->survey);
+    }
+    return verdicts;
+}
+
+/* Nova passes over an older hypervisor by itself, but would choose such a host again. */
+static bool
+was_any_refused(const Placing *self)
+{
+    for (unsigned i = 0; i < self->sources->len; i++) {
+        if (((const MskTarget *) self->sources->pdata[i])->refused_by != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Plans the steps that name @only, or with NULL those that name no target. */
 static void
 run_round(Placing *self, MskTarget *only, bool is_assumed)
@@ -211,10 +297,11 @@ run_round(Placing *self, MskTarget *only, bool is_assumed)
             host->is_usable = host == only && (host->is_usable || is_assumed);
         }
     }
-    g_autoptr(GArray) verdicts = self->verdicts = msk_survey_plan(self->survey);
+    g_autoptr(GArray) verdicts = self->verdicts = plan_round(self);
 
-    self->is_steered = only == NULL && (!cloud->has_scheduler || self->last_resort != NULL ||
-                                        msk_plan_needs_steering(cloud, verdicts));
+    self->is_steered =
+        only == NULL && (!cloud->has_scheduler || self->last_resort != NULL ||
+                         was_any_refused(self) || msk_plan_needs_steering(cloud, verdicts));
     for (unsigned i = 0; i < verdicts->len; i++) {
         const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
 
@@ -281,7 +368,8 @@ msk_find_targets(const MskRecoveryContext *context, MskSurvey *survey, GPtrArray
         survey->scope = MSK_SURVEY_FAILED;
     }
     survey->until_us = msk_now_us() + MSK_SURVEY_US;
-    if (!msk_survey_read(survey, context, error)) {
+    if (!msk_survey_read(survey, context, error) ||
+        !msk_survey_recall_migrations(survey, context->store, error)) {
         return false;
     }
     if (first != NULL) {

@@ -214,6 +214,8 @@
 #define MSK_FRESH_PLAN_US MSK_SECONDS(10)
 /* Room is kept for a waiting instance for at most this time; messages and the manual name it. */
 #define MSK_KEPT_ROOM_US MSK_SECONDS(3600)
+/* For so long a live migration that has failed counts against its hosts or its instance. */
+#define MSK_FAILED_MIGRATION_US MSK_SECONDS(3600)
 /* No evacuation waits for a proposal, so its survey may take longer than a recovery's. */
 #define MSK_ROOM_SURVEY_US MSK_SECONDS(45)
 /* A migration or a wait that shows no progress is given up after this time, at the earliest. */

@@ -476,15 +476,6 @@ msk_store_work_list(MskStore *self, GPtrArray **ret, GError **error)
                             MSK_DB_NO_ARGS, ret, error);
 }
 
-MskStoreResult
-msk_store_failed_room_work(MskStore *self, GPtrArray **ret, GError **error)
-{
-    return msk_columns_list(self, &table,
-                            FROM_WORK " WHERE w.state = 'failed' AND w.kind = 'make_room' ORDER BY "
-                                      "w.ordered_at DESC LIMIT 50",
-                            MSK_DB_NO_ARGS, ret, error);
-}
-
 static void *
 read_origin(MskDbStatement *row)
 {

@@ -54,6 +54,13 @@ typedef enum {
     MSK_STEP_FAILED,  /* without a try: the plan says that it cannot be done */
 } MskStepState;
 
+/* What a live migration that has failed counts against; see engine/plan/live_doubts.h. */
+typedef enum { MSK_BLAME_NOTHING, MSK_BLAME_TARGET, MSK_BLAME_INSTANCE } MskBlame;
+
+/* The details of its event MSK_EVENT_WORK_STEP. Both are names of hosts. */
+#define MSK_DETAIL_FAILED_FROM "failed_from"
+#define MSK_DETAIL_REFUSED_BY  "refused_by" /* only with MSK_BLAME_TARGET */
+
 /* What is done to one instance. */
 typedef struct {
     char *instance_uuid;
@@ -72,6 +79,7 @@ typedef struct {
 
     bool is_steered;  /* the planner has chosen the target, and may choose another */
     GStrv refused_by; /* (nullable) such targets, to which a try has failed */
+    MskBlame blame;   /* of the try that is ending; only its event stores this */
 
     /* Bits of MskDrainMethod. */
     unsigned fallbacks;      /* that the operator has seen for it in the plan */
@@ -177,10 +185,6 @@ MskStoreResult msk_store_work(MskStore *self, const char *uuid, MskWork **ret,
  *  newest first, and at most 1000 in all. Returns: DONE. */
 MskStoreResult msk_store_work_list(MskStore *self, GPtrArray **ret,
                                    GError **error) G_GNUC_WARN_UNUSED_RESULT;
-
-/** msk_store_failed_room_work: @ret: (element-type MskWork) the latest. Returns: DONE. */
-MskStoreResult msk_store_failed_room_work(MskStore *self, GPtrArray **ret,
-                                          GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 typedef struct {
     char *instance_uuid;
