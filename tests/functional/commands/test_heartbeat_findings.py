@@ -7,7 +7,7 @@ from kit.product.doctor import doctor, one
 from kit.product.findings import check_in
 from kit.product.recovery_site import Site
 
-SUBJECT = "storage heartbeat:"
+SUBJECT = "storage heartbeat"
 FSID = "5f1c0e52-7a34-4c1e-9b0a-0d6f3f6c119e"
 HOSTS = ("good", "stuck", "cloned", "gone", "refused", "older")
 AGENT = """#!/bin/sh
@@ -27,7 +27,7 @@ def test_doctor_says_why_a_heartbeat_is_of_no_use():
         services = site.services
         site.segment_of("auto", *HOSTS)
         check_in(services, "older")
-        assert not [line for line in doctor(services)[1] if SUBJECT in line]
+        assert not [line for line in doctor(services)[1] if f"{SUBJECT}:" in line]
 
         check_in(services, "refused", storage_heartbeat={"works": False, "cause": "no key"})
         for host in HOSTS[:4]:
@@ -49,4 +49,4 @@ def test_doctor_says_why_a_heartbeat_is_of_no_use():
         one(lines, "WARNING", SUBJECT, "of stuck does not advance")
         one(lines, "WARNING", SUBJECT, "of cloned has another boot ID")
         one(lines, "WARNING", SUBJECT, "of gone cannot be read (the object does not exist)")
-        assert len([line for line in lines if SUBJECT in line]) == 5
+        assert len([line for line in lines if f"{SUBJECT}:" in line]) == 5
