@@ -26,6 +26,7 @@ typedef struct {
     Domain domains[SIM_MAX_SERVERS];
     MskRunList *runs;
     int last_id;
+    bool is_disk_read_only;
     bool has_missed_events;
     bool has_missed_boot;
     bool has_lost_state; /* and has not listed the domains since */
@@ -148,6 +149,12 @@ sim_monitor_lose_state(const SimHost *host)
     self->has_missed_events = self->has_lost_state = true;
 }
 
+void
+sim_monitor_stop_saving(const SimHost *host)
+{
+    monitor_of(host)->is_disk_read_only = true;
+}
+
 /* ---- the state machine ------------------------------------------------------------------- */
 
 /* Unless the monitors report by themselves, a scenario says when a crash is reported, and on plain
@@ -174,7 +181,9 @@ step_at(SimServer *server, const SimHost *host, MskLifeInput input, int64_t at_u
     const MskRun *run = &domain->life.run;
 
     domain->since_us = (output.actions & MSK_LIFE_DO_WATCH) != 0 ? at_us : domain->since_us;
-    domain->saved = msk_life_to_save(&domain->life);
+    if (!self->is_disk_read_only) {
+        domain->saved = msk_life_to_save(&domain->life);
+    }
     if (output.report != NULL && is_reported(output.report->vir_domain_event)) {
         sim_spool_report((SimReport){server, host, output.report->event,
                                      output.report->vir_domain_event, run->number,
@@ -409,6 +418,11 @@ sim_monitor_host_booted(const SimHost *host)
             sim_excuse_by_limit(server, SIM_EXEMPT_BOOT_WITHOUT_MONITOR);
         }
         server->ran_on &= ~bit(host);
+    }
+    if (self->is_disk_read_only) {
+        msk_run_list_free(self->runs);
+        self->runs = msk_run_list_new();
+        self->is_disk_read_only = false;
     }
     self->last_id = 0;
     self->is_host_stopping = self->knows_of_shutdown = false;

@@ -42,6 +42,8 @@ bool sim_is_run_reported(const SimServer *server, const SimHost *host);
 bool sim_monitor_has_reported_all(const SimHost *host);
 /** sim_monitor_lose_state: while it does not run, its saved domains and runs are removed. */
 void sim_monitor_lose_state(const SimHost *host);
+/** sim_monitor_stop_saving: its disk is read-only until the next boot of @host. */
+void sim_monitor_stop_saving(const SimHost *host);
 /** sim_forget_ends: libvirtd was restarted, and the monitor cannot read the logs of the domains. */
 void sim_forget_ends(const SimHost *host);
 

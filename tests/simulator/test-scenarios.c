@@ -370,6 +370,8 @@ happen_to_host(SimHost *host, const char *what)
         sim_libvirt_restart(host);
     } else if (strcmp(what, "monitor-wiped") == 0) {
         sim_monitor_lose_state(host);
+    } else if (strcmp(what, "disk-read-only") == 0) {
+        sim_monitor_stop_saving(host);
     } else if (strcmp(what, "compute-restarted") == 0) {
         sim_restart_compute(host);
     } else if (strcmp(what, "forgets-ends") == 0) {

@@ -142,7 +142,11 @@ read_record(MskDbStatement *statement)
     } else {
         row.noted = convert_run(self, &row);
     }
-    msk_instance_record_set_run(self, msk_run_later_of(row.noted, msk_rows_read_run(statement, 0)));
+    MskRun checked_in = msk_rows_read_run(statement, 0);
+
+    msk_instance_record_set_run(self, msk_run_is_refuted(row.noted, checked_in)
+                                          ? checked_in
+                                          : msk_run_later_of(row.noted, checked_in));
     return self;
 }
 

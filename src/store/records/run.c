@@ -45,6 +45,17 @@ msk_run_later_of(MskRun one, MskRun other)
     return later;
 }
 
+bool
+msk_run_is_refuted(MskRun end, MskRun checked_in)
+{
+    if (end.number == 0 || end.state == MSK_RUN_RUNNING) {
+        return false;
+    }
+    return end.number < checked_in.number ||
+           (end.number == checked_in.number && end.state == MSK_RUN_HOST_DOWN &&
+            (checked_in.state == MSK_RUN_STOPPED || checked_in.state == MSK_RUN_MIGRATED));
+}
+
 void
 msk_run_add_to_payload(json_t *payload, const char *header)
 {

@@ -48,6 +48,12 @@ MskRunState msk_run_state_parse(const char *name);
 /** msk_run_later_of: Returns: the later of two reports about one instance on one host. */
 MskRun msk_run_later_of(MskRun one, MskRun other);
 
+/** msk_run_is_refuted: whether @end comes from a saved state that is older than @checked_in, the
+ *  last run in a check-in of the same host. A monitor whose disk has turned read-only goes on
+ *  checking in, and after the next boot reports each run that it had saved as ended by that boot.
+ */
+bool msk_run_is_refuted(MskRun end, MskRun checked_in);
+
 /** msk_run_add_to_payload: keeps the value of MSK_RUN_HEADER in the payload of a notification, as
  *  "run" or "domain_id". @header: (nullable) any text; an invalid one adds nothing. */
 void msk_run_add_to_payload(json_t *payload, const char *header);

@@ -84,7 +84,7 @@ end_unlisted_runs(MskDb *db, const char *host_uuid, GHashTable *unlisted, MskWal
     return done;
 }
 
-/* @stored: as of read_stored(); the reported instances are removed from it. */
+/* @stored: as of read_stored(); the instances whose last run was reported are removed from it. */
 static bool
 write_reported(MskDb *db, const char *host_uuid, const GArray *reported, GHashTable *stored,
                MskRecordTime now, GError **error)
@@ -96,6 +96,9 @@ write_reported(MskDb *db, const char *host_uuid, const GArray *reported, GHashTa
         const MskRun *run = &one->run;
         const MskRun *before = g_hash_table_lookup(stored, one->uuid);
 
+        if (before != NULL && msk_run_is_refuted(*run, *before)) {
+            continue;
+        }
         done =
             (before != NULL && before->number == run->number && before->state == run->state &&
              before->domain_id == run->domain_id) ||
