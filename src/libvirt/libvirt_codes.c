@@ -45,6 +45,7 @@ static MskVmState
 map_paused(int reason)
 {
     switch (reason) {
+    case VIR_DOMAIN_PAUSED_UNKNOWN: /* libvirt has no name for an internal error of KVM */
     case VIR_DOMAIN_PAUSED_IOERROR:
     case VIR_DOMAIN_PAUSED_WATCHDOG:
     case VIR_DOMAIN_PAUSED_CRASHED:

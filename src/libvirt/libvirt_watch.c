@@ -348,6 +348,7 @@ read_status(virDomainPtr domain, MskDomainStatus *ret)
         .domain_id = (int) virDomainGetID(domain),
         .active = active,
         .crashed = active && state == VIR_DOMAIN_CRASHED,
+        .paused_by_kvm = state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_UNKNOWN,
         .paused_by_io_error = state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR,
         .migrating = is_elsewhere(state, reason),
         .reason = active ? MSK_SHUTOFF_UNKNOWN : (MskShutoffReason) reason,

@@ -59,7 +59,7 @@ typedef enum {
 
 enum {
     MSK_STARTED_MIGRATED = 1,   /* an incoming migration has begun */
-    MSK_SUSPENDED_PAUSED = 0,   /* by a user; also how a paused guest arrives */
+    MSK_SUSPENDED_PAUSED = 0,   /* by a user or by KVM; also how a paused guest arrives */
     MSK_SUSPENDED_MIGRATED = 1, /* an outgoing migration hands over */
     MSK_SUSPENDED_POSTCOPY = 7,
     MSK_SUSPENDED_IOERROR = 2,
@@ -95,9 +95,10 @@ typedef struct {
 typedef struct {
     char uuid[37];
     char *name;
-    int domain_id; /* when active */
-    bool active;   /* has a QEMU: running, paused, crashed and kept, … */
-    bool crashed;  /* when active: its guest has crashed, and it is kept */
+    int domain_id;      /* when active */
+    bool active;        /* has a QEMU: running, paused, crashed and kept, … */
+    bool crashed;       /* when active: its guest has crashed, and it is kept */
+    bool paused_by_kvm; /* paused, and libvirt knows no reason, as after an internal error of KVM */
     bool paused_by_io_error;
     bool migrating;          /* when active: its guest is not here yet, or not any more */
     MskShutoffReason reason; /* when not active */

@@ -18,6 +18,7 @@ static const struct {
     {"VM", VM("LIFECYCLE", "STOPPED_FAILED"), false, "down"},
     {"VM", VM("LIFECYCLE", "STOPPED_CRASHED"), false, "down"},
     {"VM", VM("LIFECYCLE", "CRASHED_PANICKED"), false, "down"},
+    {"VM", VM("LIFECYCLE", "CRASHED_PAUSED"), false, "down"},
     {"VM", VM("QEMU_GUEST_AGENT_ERROR", "STOPPED_FAILED"), false, "impaired"},
     {"VM", VM("IO_ERROR", "IO_ERROR_REPORT"), false, "impaired"},
     {"VM", VM("LIFECYCLE", "STOPPED_FAILED"), true, "ignored+"},

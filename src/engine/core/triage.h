@@ -5,7 +5,7 @@
  * triage: reads a notification: which records it concerns, what it says of them, and whether it
  * asks for a recovery. Pure.
  * Source: upstream masakari/engine/manager.py and masakari/engine/instance_events.py. Beyond its
- * events, LIFECYCLE STOPPED_CRASHED and CRASHED_PANICKED are recovered, too.
+ * events, LIFECYCLE STOPPED_CRASHED, CRASHED_PANICKED and CRASHED_PAUSED are recovered, too.
  */
 
 #include "engine/core/instance_notice.h"

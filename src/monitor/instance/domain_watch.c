@@ -216,6 +216,7 @@ msk_domain_watch_listed_active(MskDomainWatch *self, const MskDomainStatus *stat
         self, &(MskLifeInput){.kind = MSK_LIFE_LISTED_ACTIVE,
                               .domain_id = status->domain_id,
                               .crashed = status->crashed,
+                              .paused_by_kvm = status->paused_by_kvm,
                               .migrating = status->migrating,
                               .first_start = first_start,
                               .new_process = is_found && !is_same && self->process.pid != 0});

@@ -85,6 +85,7 @@ msk_event_is_vital(const char *vir_domain_event)
 {
     return msk_event_says_down(vir_domain_event) ||
            g_str_equal(vir_domain_event, MSK_EVENT_CRASHED_PANICKED) ||
+           g_str_equal(vir_domain_event, MSK_EVENT_CRASHED_PAUSED) ||
            g_str_equal(vir_domain_event, MSK_VM_EVENT_HAD_IO_ERRORS) ||
            g_str_equal(vir_domain_event, MSK_VM_EVENT_HOST_STOPPING) ||
            g_str_equal(vir_domain_event, MSK_VM_EVENT_HOST_BOOTED);

@@ -16,6 +16,7 @@
 #define MSK_EVENT_STOPPED_FAILED    "STOPPED_FAILED"
 #define MSK_EVENT_STOPPED_CRASHED   "STOPPED_CRASHED"
 #define MSK_EVENT_CRASHED_PANICKED  "CRASHED_PANICKED"
+#define MSK_EVENT_CRASHED_PAUSED    "CRASHED_PAUSED"
 
 /* The two names of a report's payload: {"event": s, "vir_domain_event": s, …}. */
 typedef struct {

@@ -8,6 +8,7 @@
 
 static const MskEventNames host_stopping = {MSK_EVENT_LIFECYCLE, MSK_VM_EVENT_HOST_STOPPING};
 static const MskEventNames host_booted = {MSK_EVENT_LIFECYCLE, MSK_VM_EVENT_HOST_BOOTED};
+static const MskEventNames paused_by_kvm = {MSK_EVENT_LIFECYCLE, MSK_EVENT_CRASHED_PAUSED};
 
 bool
 msk_life_is_open(const MskDomainLife *life)
@@ -127,6 +128,15 @@ set_elsewhere(MskDomainLife *life, bool elsewhere)
     return MSK_LIFE_DO_SAVE;
 }
 
+/* A debugger pauses a guest just as KVM does, but lets it go on. */
+static void
+forget_pause(MskDomainLife *life)
+{
+    if (life->paused_by_kvm) {
+        life->paused_by_kvm = life->panicked = life->panic_reported = false;
+    }
+}
+
 static MskLifeOutput
 step_lifecycle(MskDomainLife *life, const MskLifeInput *input)
 {
@@ -145,10 +155,12 @@ step_lifecycle(MskDomainLife *life, const MskLifeInput *input)
         if (input->detail == MSK_SUSPENDED_MIGRATED || input->detail == MSK_SUSPENDED_POSTCOPY) {
             output.actions = set_elsewhere(life, true);
         } else if (input->detail == MSK_SUSPENDED_PAUSED) {
-            output.actions = set_elsewhere(life, false); /* it has arrived, and was paused */
+            /* It may have arrived paused. Only the list says who has paused it. */
+            output.actions = set_elsewhere(life, false) | MSK_LIFE_DO_LIST;
         }
         break;
     case MSK_LIFECYCLE_RESUMED:
+        forget_pause(life);
         output.actions = set_elsewhere(life, false);
         /* A reboot through the power button sends SHUTDOWN, then RESUMED. */
         if (life->phase == MSK_LIFE_RUNNING && life->stop_requested) {
@@ -159,6 +171,7 @@ step_lifecycle(MskDomainLife *life, const MskLifeInput *input)
     case MSK_LIFECYCLE_CRASHED:
         if (input->detail == MSK_CRASHED_PANICKED) {
             /* Most domains stop a moment later, which is when they can be started again. */
+            forget_pause(life);
             life->panicked = true;
             output.actions = MSK_LIFE_DO_ARM_PANIC;
             output.report = NULL;
@@ -213,18 +226,25 @@ step_panic_over(MskDomainLife *life)
     }
     life->panicked = false;
     life->panic_reported = true;
+    if (life->paused_by_kvm) {
+        return (MskLifeOutput){.report = &paused_by_kvm};
+    }
     return (MskLifeOutput){.report =
                                msk_event_filter(MSK_DOMAIN_EVENT_LIFECYCLE,
                                                 (int) MSK_LIFECYCLE_CRASHED, MSK_CRASHED_PANICKED)};
 }
 
-/* Handles a guest panic that is first seen in a listing, not in an event. */
+/* Handles a guest panic that is first seen in a listing, and a pause by KVM, which always is. */
 static unsigned
 notice_panic(MskDomainLife *life, const MskLifeInput *input)
 {
-    if (!input->crashed || life->panicked || life->panic_reported) {
+    if (!input->paused_by_kvm) {
+        forget_pause(life);
+    }
+    if ((!input->crashed && !input->paused_by_kvm) || life->panicked || life->panic_reported) {
         return 0;
     }
+    life->paused_by_kvm = input->paused_by_kvm;
     /* Without saved state, an operator may be keeping the crashed guest for debugging. */
     life->panicked = !input->first_start;
     life->panic_reported = input->first_start;

@@ -24,6 +24,10 @@
  * (STARTED/MIGRATED, and no RESUMED since), and on the source after the handover
  * (SUSPENDED/MIGRATED, and no RESUMED since).
  *
+ * After an internal error, KVM pauses the guest for good, and its QEMU stays. libvirt's event is
+ * that of a user's pause, and only its list shows that the pause has no reason. Such a guest is
+ * treated as one that has panicked and is preserved.
+ *
  * Each life is a run (store/records/run.h), which is numbered here. A QEMU that waits for an
  * incoming migration gets its number when the guest has arrived. The run ends as:
  *
@@ -59,6 +63,7 @@ typedef struct {
     bool elsewhere;      /* its guest runs on another host: not here yet, or not any more */
     bool panicked;       /* the guest's kernel panicked; not yet reported */
     bool panic_reported; /* the panic of a preserved guest needs no further notification */
+    bool paused_by_kvm;  /* those two are about a pause by KVM, which a resume would end */
     bool host_stopping;  /* it was running when its host began to shut down */
     MskProcessEnd end;
     MskRun run; /* its present or last one; number 0: none */
@@ -88,8 +93,9 @@ typedef struct {
     int detail;
     MskProcessEnd end;
     bool new_process;
-    bool crashed;   /* the guest has crashed, its QEMU is kept */
-    bool migrating; /* see MskDomainStatus */
+    bool crashed;       /* the guest has crashed, its QEMU is kept */
+    bool paused_by_kvm; /* see MskDomainStatus */
+    bool migrating;     /* the same */
     MskShutoffReason reason;
     bool autostart;
     bool first_start; /* the monitor has no saved state */

@@ -268,10 +268,15 @@ check_host_stopping(InstanceMonitor *self)
 /* ---- libvirt -------------------------------------------------------------------------------- */
 
 static bool
+says_only_guest_crashed(const MskReport *item)
+{
+    return says(item, MSK_EVENT_CRASHED_PANICKED) || says(item, MSK_EVENT_CRASHED_PAUSED);
+}
+
+static bool
 asks_for_start(const MskReport *item)
 {
-    return item->says_down || says(item, MSK_EVENT_CRASHED_PANICKED) ||
-           says(item, MSK_VM_EVENT_HOST_BOOTED);
+    return item->says_down || says_only_guest_crashed(item) || says(item, MSK_VM_EVENT_HOST_BOOTED);
 }
 
 /* The instance has been started, or stopped on purpose. It may be down again by the time a delayed
@@ -450,7 +455,9 @@ say_status(const InstanceMonitor *self, const MskDomainStatus *status)
         [MSK_SHUTOFF_DAEMON] = "libvirtd stopped it",
     };
     const MskDomainWatch *domain = g_hash_table_lookup(self->domains, status->uuid);
-    const char *runs = status->crashed     ? "runs, but its kernel has crashed"
+    const char *runs = status->crashed ? "runs, but its kernel has crashed"
+                       : status->paused_by_kvm
+                           ? "is paused without a reason, as after an internal error of KVM"
                        : status->migrating ? "migrates, and does not run on this host now"
                                            : "runs";
 
@@ -635,8 +642,8 @@ recheck(const MskReport *item, void *watch)
     if (says(item, MSK_VM_EVENT_HOST_STOPPING)) {
         is_true = self->is_host_stopping;
     } else if (asks_for_start(item)) {
-        is_true = is_down(self, item->subject) || (says(item, MSK_EVENT_CRASHED_PANICKED) &&
-                                                   domain != NULL && domain->life.panic_reported);
+        is_true = is_down(self, item->subject) ||
+                  (says_only_guest_crashed(item) && domain != NULL && domain->life.panic_reported);
     }
     return is_true ? MSK_REPORT_TRUE : MSK_REPORT_OUTDATED;
 }

@@ -11,7 +11,7 @@
  *   kill9 kill11 kill15 exit0 exit1 unknown kill9+term     the pidfd, with how it ended
  *   grace grace=kill9 panicover overdue   timers
  *   sigterm                               a SIGTERM waits
- *   up newup crashed newcrashed firstcrashed migrating
+ *   up newup crashed newcrashed firstcrashed migrating kvm
  *   down=N first=N firstauto=N            libvirt's list (N of MskShutoffReason)
  *   io reboot                             other events
  *   hoststop boot                         the host shuts down; it has booted
@@ -86,6 +86,15 @@ static const struct {
     {"crashed panicover", "CRASHED_PANICKED"},
     {"firstcrashed panicover crashed panicover", ""},
     {"start crashed panicover start crashed panicover", "CRASHED_PANICKED CRASHED_PANICKED"},
+    /* KVM has paused it, which only the list tells from a user's pause */
+    {"start pause kvm panicover", "CRASHED_PAUSED"},
+    {"start pause kvm kvm panicover kvm panicover", "CRASHED_PAUSED"},
+    {"start pause up panicover", ""},
+    {"start pause kvm resume panicover", ""},
+    {"start pause kvm up panicover", ""},
+    {"start pause kvm panicover resume pause kvm panicover", "CRASHED_PAUSED CRASHED_PAUSED"},
+    {"start pause kvm panic panicover", "CRASHED_PANICKED"},
+    {"start pause panic kvm up panicover", "CRASHED_PANICKED"},
     /* libvirtd was away: the list tells */
     {"start down=3", "STOPPED_FAILED"},
     {"start down=6", "STOPPED_FAILED"},
@@ -203,6 +212,7 @@ static const Word words[] = {
     {"overdue", {.kind = MSK_LIFE_REASON_TIMEOUT}},
     {"sigterm", {.kind = MSK_LIFE_SIGTERM_SEEN}},
     {"up", {.kind = MSK_LIFE_LISTED_ACTIVE}},
+    {"kvm", {.kind = MSK_LIFE_LISTED_ACTIVE, .paused_by_kvm = true}},
     {"newup", {.kind = MSK_LIFE_LISTED_ACTIVE, .new_process = true}},
     {"crashed", {.kind = MSK_LIFE_LISTED_ACTIVE, .crashed = true}},
     {"newcrashed", {.kind = MSK_LIFE_LISTED_ACTIVE, .crashed = true, .new_process = true}},
@@ -373,6 +383,7 @@ test_actions(void)
         {"start kill9 grace overdue", MSK_LIFE_DO_LIST},
         {"start overdue", 0},
         {"start kill9 up", MSK_LIFE_DO_ARM_REASON},
+        {"start pause", MSK_LIFE_DO_LIST},
         {"start panic", MSK_LIFE_DO_ARM_PANIC},
         {"start sigterm", MSK_LIFE_DO_SAVE},
         {"start sigterm sigterm", 0},

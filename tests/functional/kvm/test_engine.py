@@ -43,6 +43,13 @@ def story(notification):
             for task in notification["recovery_workflow_details"]]
 
 
+def test_a_guest_that_kvm_has_paused_is_restarted(calm):
+    uuid = calm.guest("halted")
+    calm.host.virsh("qemu-monitor-command", "halted", "--hmp", "stop")
+    assert calm.end(calm.report(uuid, detail="CRASHED_PAUSED"))["status"] == "finished"
+    assert (calm.state("halted"), calm.n_starts("halted")) == ("running", 2)
+
+
 @pytest.mark.threads
 def test_a_killed_guest_is_started_again(calm):
     uuid = calm.guest("killed")

@@ -185,6 +185,18 @@ def test_a_panic_that_is_kept_is_reported(it, host):
     assert it.events(uuid) == ["CRASHED_PANICKED"]
 
 
+def test_a_pause_by_kvm_is_a_crash_and_that_of_a_user_is_none(it, host):
+    host.virsh("suspend", "vm")
+    settle(it, 2)
+    assert it.events() == []
+    host.virsh("resume", "vm")
+    # As after an internal error of KVM, libvirt gets only QEMU's STOP event.
+    host.virsh("qemu-monitor-command", "vm", "--hmp", "stop")
+    it.wait_posts(1)
+    settle(it)
+    assert it.events() == ["CRASHED_PAUSED"]
+
+
 @pytest.mark.full
 def test_a_transient_guest(it, host):
     uuid = guest.new_uuid()
