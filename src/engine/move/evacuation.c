@@ -367,6 +367,15 @@ msk_evacuation_share_places(MskEvacuation *self)
 }
 
 void
+msk_evacuation_note_placement(MskEvacuation *self)
+{
+    g_mutex_lock(&self->lock);
+    self->pace.n_placed++;
+    resize_places(self);
+    g_mutex_unlock(&self->lock);
+}
+
+void
 msk_evacuation_note_speed(MskEvacuation *self, bool is_slow)
 {
     g_mutex_lock(&self->lock);

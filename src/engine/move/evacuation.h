@@ -165,6 +165,9 @@ MskOutcome msk_move_hold_back(MskMove *move);
 /** msk_evacuation_share_places: follows the number of hosts that are being evacuated. */
 void msk_evacuation_share_places(MskEvacuation *self);
 
+/** msk_evacuation_note_placement: Nova has found a target for a move in good time. */
+void msk_evacuation_note_placement(MskEvacuation *self);
+
 /** msk_evacuation_note_speed: see msk_pace_note(). */
 void msk_evacuation_note_speed(MskEvacuation *self, bool is_slow);
 

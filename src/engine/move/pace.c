@@ -18,6 +18,22 @@ share(const MskPace *self, unsigned n_sources, unsigned rank)
     return MIN(places, MSK_PACE_CEILING);
 }
 
+/* Returns: this host's part of @total, which the hosts share. */
+static unsigned
+part_of(unsigned total, unsigned n_sources)
+{
+    return MAX(total / n_sources, MSK_PACE_FLOOR);
+}
+
+static unsigned
+earned(const MskPace *self, unsigned n_sources)
+{
+    unsigned at_start = part_of(MSK_PACE_START, n_sources);
+    unsigned most = part_of(MIN(PLACES_PER_TARGET * self->n_targets, MSK_PACE_PLACED), n_sources);
+
+    return MAX(at_start, MIN(at_start + self->n_placed, most)) + self->n_quick;
+}
+
 unsigned
 msk_pace_places(const MskPace *self)
 {
@@ -25,7 +41,7 @@ msk_pace_places(const MskPace *self)
     unsigned places = share(self, n_sources, self->rank);
 
     if (self->begins_moderately && self->fixed == 0) {
-        places = MIN(places, MAX(MSK_PACE_START / n_sources, MSK_PACE_FLOOR) + self->n_quick);
+        places = MIN(places, earned(self, n_sources));
     }
     return self->window > 0 ? MIN(places, self->window) : places;
 }

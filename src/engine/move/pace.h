@@ -13,7 +13,9 @@
  * second wave for those few would take almost as long as the first.
  *
  * How much Nova can do at a time is not known beforehand. So the hosts begin with MSK_PACE_START
- * places between them, and each of those evacuations adds one.
+ * places between them. Each evacuation that Nova places on a target in good time adds one, up to
+ * MSK_PACE_PLACED. Glance, Cinder and Neutron work after the placement, so only the evacuations
+ * that end in good time add more.
  */
 
 #include <stdbool.h>
@@ -23,6 +25,8 @@
 #define MSK_PACE_FLOOR 3u
 /* Even a Nova that completes only ten evacuations a minute ends these in time. */
 #define MSK_PACE_START 12u
+/* A quick placement shows that Nova itself keeps up, and nothing more. */
+#define MSK_PACE_PLACED 32u
 /* Each takes a thread or two. */
 #define MSK_PACE_CEILING 256u
 
@@ -34,6 +38,7 @@ typedef struct {
     unsigned n_sources;     /* hosts that are being evacuated, with this one */
     unsigned rank;          /* of this one among them, from 0 */
     bool begins_moderately; /* the backend tells how its moves have gone */
+    unsigned n_placed;      /* moves that have got a target in good time */
     unsigned n_quick;       /* moves that have ended in good time */
     unsigned window;        /* what backing off leaves; 0: it has not backed off */
     int64_t slowed_us;

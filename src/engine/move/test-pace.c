@@ -93,6 +93,36 @@ test_it_begins_moderately_and_grows(void)
     }
 }
 
+static void
+test_placements_widen_it_only_so_far(void)
+{
+    static const struct {
+        unsigned n_targets;
+        unsigned n_sources;
+        unsigned n_placed;
+        unsigned n_quick;
+        unsigned window;
+        unsigned places;
+    } rows[] = {{100, 1, 1, 0, 0, 13},  {100, 1, 12, 0, 0, 24}, {100, 1, 99, 0, 0, 32},
+                {100, 1, 99, 5, 0, 37}, {100, 1, 99, 0, 6, 6},  {10, 1, 12, 0, 0, 20},
+                {10, 1, 12, 9, 0, 24},  {5, 1, 12, 0, 0, 10},   {100, 4, 99, 0, 0, 8},
+                {100, 20, 99, 0, 0, 3}};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        const MskPace pace = {.limit = 64,
+                              .n_moves = rows[i].n_targets == 10 ? 24 : 200,
+                              .begins_moderately = true,
+                              .n_targets = rows[i].n_targets,
+                              .n_sources = rows[i].n_sources,
+                              .n_placed = rows[i].n_placed,
+                              .n_quick = rows[i].n_quick,
+                              .window = rows[i].window};
+
+        g_test_message("row %zu", i);
+        g_assert_cmpuint(msk_pace_places(&pace), ==, rows[i].places);
+    }
+}
+
 int
 main(int argc, char **argv)
 {
@@ -100,6 +130,7 @@ main(int argc, char **argv)
     g_test_add_func("/pace/shares", test_the_shares_of_all_hosts_add_up);
     g_test_add_func("/pace/backs-off", test_it_backs_off_and_recovers);
     g_test_add_func("/pace/grows", test_it_begins_moderately_and_grows);
+    g_test_add_func("/pace/placements", test_placements_widen_it_only_so_far);
     g_test_add_func("/pace/no_second_wave", test_a_few_more_need_no_second_wave);
     return g_test_run();
 }

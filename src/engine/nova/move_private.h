@@ -66,7 +66,8 @@ typedef struct {
     int64_t locked_us;     /* 0: not by this move */
     int64_t requested_us;  /* when Nova accepted its evacuation; before that, when the move began */
     int64_t request_took_us;
-    int64_t advanced_us; /* when its rebuild was last seen to reach a further task */
+    int64_t placed_by_us; /* a placement until then widens the pace; 0: none is awaited */
+    int64_t advanced_us;  /* when its rebuild was last seen to reach a further task */
     int64_t deadline_us;
 } MskNovaMove;
 

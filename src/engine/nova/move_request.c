@@ -88,6 +88,7 @@ on_sent(MskNovaMove *self, MskEvacuationStep step, int64_t sent_us)
         self->facts.phase = MSK_EVACUATION_ACCEPTED;
         self->requested_us = msk_now_us();
         self->request_took_us = self->requested_us - sent_us;
+        self->placed_by_us = sent_us + MSK_SLOW_REQUEST_US;
         self->is_timed = true;
         self->has_ended = false; /* what has ended was an earlier evacuation */
         msk_nova_move_start_clock(self);

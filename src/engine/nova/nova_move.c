@@ -89,9 +89,9 @@ seems_queued(const MskNovaMove *self)
                context->settings->wait_period_after_evacuation_us / 4 + MSK_EVACUATION_POLL_US;
 }
 
-/* Returns: whether the evacuation has ended. @ret_target: as of msk_server_poller_wait(). */
-static bool
-wait_for_end(const MskNovaMove *self, char **ret_target)
+/* @ret_target: as of msk_server_poller_wait(). */
+static MskPolled
+wait_for_news(const MskNovaMove *self, char **ret_target)
 {
     const MskEvacuationWait wait = {.uuid = self->row->instance_uuid,
                                     .source_host = self->evacuation->host,
@@ -100,10 +100,25 @@ wait_for_end(const MskNovaMove *self, char **ret_target)
                                     .began_us = self->requested_us,
                                     .request_us = self->request_took_us,
                                     .until_us = next_read_us(self),
-                                    .unlisted_until_us = msk_now_us() + MSK_UNLISTED_EVACUATION_US};
+                                    .unlisted_until_us = msk_now_us() + MSK_UNLISTED_EVACUATION_US,
+                                    .placed_by_us = self->placed_by_us};
 
     return msk_server_poller_wait(msk_nova_state(self->recovery->context)->poller, self->recovery,
                                   &wait, ret_target);
+}
+
+/* Returns: whether the evacuation has ended. */
+static bool
+wait_for_end(MskNovaMove *self, char **ret_target)
+{
+    MskPolled found = wait_for_news(self, ret_target);
+
+    if (found == MSK_POLLED_PLACEMENT) {
+        self->placed_by_us = 0;
+        msk_evacuation_note_placement(self->evacuation);
+        found = wait_for_news(self, ret_target);
+    }
+    return found == MSK_POLLED_END;
 }
 
 /* Waits until Nova may have done what the record shows it to do. The place is free once the

@@ -28,7 +28,7 @@
 typedef struct {
     const MskEvacuationWait *wait;
     bool is_listed; /* by the last poll */
-    bool ended;
+    MskPolled found;
     char *target; /* (nullable) */
 } Waiter;
 
@@ -99,7 +99,7 @@ next_poll(const MskServerPoller *self)
     for (unsigned i = 0; i < self->waiters->len; i++) {
         const Waiter *waiter = g_ptr_array_index(self->waiters, i);
 
-        n_open += waiter->ended ? 0 : 1;
+        n_open += waiter->found == MSK_POLLED_END ? 0 : 1;
         oldest = waiter->wait->began_us < oldest->began_us ? waiter->wait : oldest;
     }
     int64_t interval_us =
@@ -112,6 +112,16 @@ next_poll(const MskServerPoller *self)
     }
     return MAX(MAX(self->next_us, self->answered_us + rest_us),
                MAX(self->answered_us, oldest->began_us) + interval_us);
+}
+
+static MskPolled
+find_news(const MskEvacuationWait *wait, const MskMigration *migration)
+{
+    if (migration->state != MSK_MIGRATION_UNDER_WAY) {
+        return MSK_POLLED_END;
+    }
+    return migration->is_claimed && msk_now_us() <= wait->placed_by_us ? MSK_POLLED_PLACEMENT
+                                                                       : MSK_POLLED_NOTHING;
 }
 
 /* @changed: (nullable) the newest first. One that Nova has not begun to work on yet is not there.
@@ -129,7 +139,7 @@ note_changes(Waiter *waiter, const GPtrArray *changed)
             g_strcmp0(migration->instance_uuid, wait->uuid) == 0 &&
             g_strcmp0(migration->source_host, wait->source_host) == 0) {
             waiter->is_listed = true;
-            waiter->ended = migration->state != MSK_MIGRATION_UNDER_WAY;
+            waiter->found = find_news(wait, migration);
             /* A source that boots marks as "completed" what has not arrived. */
             waiter->target =
                 g_str_equal(migration->status, "done") ? g_strdup(migration->dest_host) : NULL;
@@ -170,9 +180,9 @@ poll(MskServerPoller *self, MskRecovery *recovery)
     for (unsigned i = 0; i < self->waiters->len; i++) {
         Waiter *waiter = g_ptr_array_index(self->waiters, i);
 
-        if (!waiter->ended) {
+        if (waiter->found == MSK_POLLED_NOTHING) {
             note_changes(waiter, changed);
-            self->ended_us = waiter->ended ? self->answered_us : self->ended_us;
+            self->ended_us = waiter->found == MSK_POLLED_END ? self->answered_us : self->ended_us;
         }
     }
     g_mutex_unlock(&self->lock);
@@ -186,7 +196,7 @@ end_of_wait(const Waiter *waiter)
     return waiter->is_listed ? wait->until_us : MIN(wait->until_us, wait->unlisted_until_us);
 }
 
-bool
+MskPolled
 msk_server_poller_wait(MskServerPoller *self, MskRecovery *recovery, const MskEvacuationWait *wait,
                        char **ret_target)
 {
@@ -194,7 +204,7 @@ msk_server_poller_wait(MskServerPoller *self, MskRecovery *recovery, const MskEv
 
     g_mutex_lock(&self->lock);
     g_ptr_array_add(self->waiters, &waiter);
-    while (!waiter.ended && msk_now_us() < end_of_wait(&waiter) &&
+    while (waiter.found == MSK_POLLED_NOTHING && msk_now_us() < end_of_wait(&waiter) &&
            !msk_recovery_is_stopped(recovery)) {
         int64_t until_us = end_of_wait(&waiter);
 
@@ -216,5 +226,5 @@ msk_server_poller_wait(MskServerPoller *self, MskRecovery *recovery, const MskEv
     (void) g_ptr_array_remove_fast(self->waiters, &waiter);
     g_mutex_unlock(&self->lock);
     *ret_target = waiter.target;
-    return waiter.ended;
+    return waiter.found;
 }

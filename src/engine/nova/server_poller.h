@@ -26,13 +26,18 @@ typedef struct {
     int64_t seen_us;           /* it had not ended then */
     int64_t until_us;          /* the latest end of the wait */
     int64_t unlisted_until_us; /* the same while the polls fail, or do not show the evacuation */
+    int64_t placed_by_us;      /* a placement that is seen until then ends the wait too */
 } MskEvacuationWait;
+
+typedef enum {
+    MSK_POLLED_NOTHING,   /* the time is over, or the recovery was stopped */
+    MSK_POLLED_PLACEMENT, /* a target has claimed it */
+    MSK_POLLED_END,
+} MskPolled;
 
 /**
  * msk_server_poller_wait: waits until an evacuation has ended.
  * @ret_target: (out) (transfer full) (nullable) its new host, if Nova has completed it.
- *
- * Returns: whether it has ended. False also when the recovery was stopped.
  */
-bool msk_server_poller_wait(MskServerPoller *self, struct MskRecovery *recovery,
-                            const MskEvacuationWait *wait, char **ret_target);
+MskPolled msk_server_poller_wait(MskServerPoller *self, struct MskRecovery *recovery,
+                                 const MskEvacuationWait *wait, char **ret_target);

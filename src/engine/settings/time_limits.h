@@ -171,7 +171,7 @@
 #define MSK_HYPERVISORS_AGE_US MSK_SECONDS(3600)
 /* Hosts that fail together pass their gates within this time, and share one plan. */
 #define MSK_SHARED_PLAN_US MSK_SECONDS(10)
-/* Nova accepts an evacuation within a second or two, unless it is overloaded. */
+/* Nova accepts an evacuation and finds it a target within seconds, unless it is overloaded. */
 #define MSK_SLOW_REQUEST_US MSK_SECONDS(10)
 /* A list that takes Nova longer may be waiting for a cell that hangs. */
 #define MSK_SLOW_LIST_US MSK_SECONDS(2)
