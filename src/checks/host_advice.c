@@ -246,12 +246,15 @@ msk_host_advise(const MskHostRecord *status, const MskHostOverview *overview)
                                     : NULL};
     }
     MskHostAdvice advice = advise(status);
+    MskHostWait wait = msk_host_wait(status, overview->now);
     MskProof proof = msk_host_proof(status);
     const MskPause *pause = msk_pause_find(overview->pauses, status->host->failover_segment_id);
 
     if (advice.waits_for == NULL && status->state == MSK_HOST_EVACUATING) {
         advice.waits_for = describe_start_waits(status, overview);
     }
+    advice.instances_wait =
+        advice.instances_wait || (wait.kind == MSK_WAIT_BOOT && wait.needs_operator);
     /* The plain command would also end the pauses of other segments. */
     if (advice.remedy.kind == MSK_DO_RESUME) {
         msk_remedy_set(&advice.remedy, MSK_DO_RESUME, pause != NULL ? pause->segment : NULL);

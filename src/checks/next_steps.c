@@ -396,7 +396,9 @@ offer(const Offer *self, Rank rank, MskRemedyKind kind, const char *when)
 static void
 offer_start(const Offer *self)
 {
-    if (is_accepted(self->facts, MSK_DO_POWER_ON)) {
+    if (msk_host_is_being_powered_on(self->host, self->facts->overview->now)) {
+        add_work_by_hand(self->steps, "Watch the host boot", "It is being powered on already.");
+    } else if (is_accepted(self->facts, MSK_DO_POWER_ON)) {
         offer(self, RECOMMENDED, MSK_DO_POWER_ON,
               self->facts->is_device_silent
                   ? "When the host is repaired and its fence device answers again. You can also "

@@ -743,7 +743,7 @@ rebuild_on(const Job *job, SimHost *target)
         cloud.next_rebuild_us = MAX(cloud.next_rebuild_us, sim_now_us()) + cloud.rebuild_gap_us;
         sim_sleep(cloud.next_rebuild_us - sim_now_us());
     }
-    for (int64_t until_us = sim_now_us() + cloud.evacuation_us / 2;
+    for (int64_t until_us = sim_now_us() + cloud.evacuation_us / 2 + server->rebuild_s * SECOND;
          sim_now_us() < until_us && target->n_deaths == n_deaths;) {
         sim_sleep(MIN(until_us - sim_now_us(), SECOND));
     }
@@ -1534,7 +1534,8 @@ describe(SimServer *server)
     self->vcpus = server->size;
     g_hash_table_insert(self->metadata, g_strdup("HA_Enabled"),
                         g_strdup(server->ha_enabled ? "True" : "False"));
-    self->demands.vtpm = self->demands.owners_secret = server->has_vtpm;
+    self->demands.vtpm = server->has_vtpm;
+    self->demands.owners_secret = server->needs_owners_secret;
     self->demands.passthrough = server->has_gpu;
     self->demands.encrypted_memory = server->has_sev;
     self->fault = g_strdup(

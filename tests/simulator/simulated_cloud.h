@@ -75,6 +75,7 @@ typedef struct SimHost {
     bool is_behind_switch; /* that restarts, and is back within storm_window */
     bool has_wrong_device; /* another host has it too, or it is another machine's */
     bool has_slow_fence;
+    bool never_boots; /* although its device switches it on */
     bool has_only_left_corosync;
     bool is_blocked;           /* by Ceph, so its guests write nothing */
     bool has_no_uplink;        /* its guests serve nobody */
@@ -176,8 +177,10 @@ typedef struct {
     unsigned project;     /* only with Nova */
     unsigned start_order; /* 0: none */
     unsigned start_delay_s;
+    unsigned rebuild_s; /* the target of its evacuation needs that much longer */
     bool has_vtpm;
-    bool has_gpu; /* Nova accepts its live migration, and fails that later */
+    bool needs_owners_secret; /* for that */
+    bool has_gpu;             /* Nova accepts its live migration, and fails that later */
     bool has_sev;
     bool stays_in_place;  /* HA_MoveForRoom=False */
     unsigned n_snapshots; /* in libvirt */

@@ -154,7 +154,7 @@ boot(void *data)
 
     host->is_booting = true;
     sim_sleep(60 * SECOND);
-    if (host->off && host->is_booting && host->n_deaths == n_deaths) {
+    if (host->off && host->is_booting && host->n_deaths == n_deaths && !host->never_boots) {
         (cloud.is_libvirt ? sim_libvirt_boot : sim_power_on)(host);
     }
     host->is_booting = false;

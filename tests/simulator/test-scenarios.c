@@ -203,6 +203,10 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
         ((MskServerAction *) server->actions->pdata[0])->ours = true;
         return true;
     }
+    if (strcmp(what, "unshared") == 0) {
+        server->has_share = false;
+        return true;
+    }
     if (strcmp(what, "unwanted") == 0) {
         server->wish = SIM_WISH_OFF;
         return true;
@@ -294,6 +298,8 @@ happen_to_network(SimHost *host, const char *what)
         sim_isolate(host, strcmp(what, "isolated") == 0);
     } else if (strcmp(what, "announces-shutdown") == 0) {
         sim_announce_shutdown(host);
+    } else if (strcmp(what, "never-boots") == 0) {
+        host->never_boots = true;
     } else if (strcmp(what, "fence-cut-off") == 0) {
         host->fence = SIM_FENCE_CUT_OFF;
     } else if (strcmp(what, "leaves") == 0) { /* its Corosync stops, and nothing else */
@@ -1077,6 +1083,7 @@ set_server(SimServer *server, const char *word)
         const char *word;
         unsigned *number;
     } numbers[] = {{"size=", &server->size},
+                   {"rebuilds=", &server->rebuild_s},
                    {"slots=", &server->slots},
                    {"project=", &server->project},
                    {"order=", &server->start_order},
@@ -1116,6 +1123,8 @@ set_server(SimServer *server, const char *word)
     } else if (strcmp(word, "excluded") == 0) {
         server->is_excluded = true;
     } else if (strcmp(word, "vtpm") == 0) {
+        server->has_vtpm = server->needs_owners_secret = true;
+    } else if (strcmp(word, "vtpm-with-secret-on-host") == 0) {
         server->has_vtpm = true;
     } else if (strcmp(word, "apart") == 0 || strcmp(word, "together") == 0) {
         server->policy = strcmp(word, "apart") == 0 ? MSK_GROUP_ANTI_AFFINITY : MSK_GROUP_AFFINITY;

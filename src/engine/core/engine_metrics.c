@@ -486,7 +486,8 @@ static void
 add_conditions(GArray *rows, const MskHostRecord *host)
 {
     bool is_degraded = host->state == MSK_HOST_DEGRADED;
-    bool is_unrecovered = msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN;
+    bool is_unrecovered = (msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN) ||
+                          msk_host_keeps_instances(host);
     bool is_wanted = !host->wish.is_cancelled && !host->wish.maintenance;
 
     if (is_wanted && msk_host_gate(host) != NULL) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/core/work_change.h"
 
+#include "engine/settings/time_limits.h"
+
 MskWork *
 msk_work_find_uuid(const GPtrArray *all, const char *uuid)
 {
@@ -64,6 +66,19 @@ store(MskRecordChange *change, const MskWork *work, MskEventKind kind)
     return g_ptr_array_index(change->events, change->events->len - 1);
 }
 
+/* While a host is being powered on, the instances that wait for its boot need no operator. */
+static void
+follow_power_on(MskRecordChange *change, const MskWork *work, bool may_boot)
+{
+    MskHostRecord *host = change->host;
+
+    if (work->kind == MSK_WORK_POWER_ON && msk_host_keeps_instances(host)) {
+        host->wait_until =
+            may_boot ? msk_to_wall(msk_time_add(change->now, MSK_STALLED_US), host->ahead_us)
+                     : (MskWallTime){0};
+    }
+}
+
 void
 msk_work_store_new(MskRecordChange *change, const MskWork *work)
 {
@@ -73,6 +88,20 @@ msk_work_store_new(MskRecordChange *change, const MskWork *work)
     g_ptr_array_add(change->open_work, copy);
     change->user = copy->user;
     (void) store(change, copy, MSK_EVENT_WORK_ORDERED); /* it has no further details */
+    follow_power_on(change, copy, true);
+}
+
+bool
+msk_work_order_automatically(MskRecordChange *change, MskWorkKind kind)
+{
+    g_autoptr(MskWork) work = msk_work_new(kind, change->host->host, MSK_ENGINE_USER);
+
+    work->is_automatic = true;
+    if (msk_work_find(change->open_work, kind, work->host_uuid) != NULL) {
+        return false;
+    }
+    msk_work_store_new(change, work);
+    return true;
 }
 
 void
@@ -114,6 +143,7 @@ msk_work_store_end(MskRecordChange *change, MskWork *work, MskWorkState state, c
             msk_step_set(step, MSK_STEP_SKIPPED, NULL);
         }
     }
+    follow_power_on(change, work, state == MSK_WORK_DONE);
     work->state = state;
     g_free(work->reason);
     work->reason = g_strdup(reason);

@@ -36,3 +36,6 @@ void msk_work_store_cancellation(MskRecordChange *change, MskWork *work, const c
 /** msk_work_store_end: its pending steps are skipped. @reason: (nullable) with DONE. */
 void msk_work_store_end(MskRecordChange *change, MskWork *work, MskWorkState state,
                         const char *reason);
+
+/** msk_work_order_automatically: for an option. Returns: false if such work is open already. */
+bool msk_work_order_automatically(MskRecordChange *change, MskWorkKind kind);

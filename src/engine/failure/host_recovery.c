@@ -5,11 +5,13 @@
 #include "engine/core/host_backend.h"
 #include "engine/core/life_check.h"
 #include "engine/core/records.h"
+#include "engine/failure/auto_power_on.h"
 #include "engine/failure/gatekeeper.h"
 #include "engine/failure/host_fencing.h"
 #include "engine/failure/observer_watch.h"
 #include "engine/failure/servicing.h"
 #include "engine/host/next_step.h"
+#include "engine/move/move_order.h"
 #include "engine/move/move_round.h"
 #include "engine/move/recovery_method.h"
 #include "engine/settings/time_limits.h"
@@ -24,6 +26,7 @@ typedef enum {
     START_OFF,        /* an engine that has died a moment ago had passed the gates */
     START_ALIVE,      /* only moves that have begun are followed to their end */
     START_LAST_HOOKS, /* an earlier attempt has evacuated it, but has not ended the flow */
+    START_UNMOVABLE,  /* an engine that has died a moment ago had left what can never move */
     START_EVACUATED,  /* there is nothing left to do */
     START_HELD,       /* by the operator */
     START_SUPERSEDED, /* the host was reported again, and that notification is its receipt */
@@ -50,6 +53,9 @@ store_beginning(MskRecordChange *change, void *data)
     if (next.action == MSK_HOST_HOLD && !msk_host_is_alive(record) &&
         record->state != MSK_HOST_DOWN) {
         self->start = START_HELD;
+    } else if (is_ours && claim->taken_over && msk_host_keeps_instances(record) &&
+               record->failure != NULL) {
+        self->start = START_UNMOVABLE;
     } else if (record->state == MSK_HOST_DOWN) {
         self->start = is_ours ? START_LAST_HOOKS : START_EVACUATED;
     } else if (!is_ours && claim->attempt > 1 && record->notification_uuid != NULL &&
@@ -108,6 +114,8 @@ msk_end_host_attempt(MskRecordChange *change, void *data)
     msk_attempts_note_end(&record->attempts, recovery, change->now);
     if (is_new_failure) {
         record->attempts.next = (MskRecordTime){0};
+    } else if (msk_host_keeps_instances(record) && recovery->status == MSK_NOTIFICATION_FAILED) {
+        record->attempts.next = MSK_NEVER_AGAIN;
     } else if (has_new_proof) {
         record->attempts.next = change->now;
     } else if (record->has_open_moves && record->attempts.n_failed > 1 &&
@@ -153,7 +161,7 @@ store_fate(MskRecordChange *change, void *data)
         msk_note_from_engine(record, MSK_NOTICE_LEFT_BEHIND, fate->failed_at, change->now);
     }
     if ((record->state == MSK_DOWN_WAITING || record->state == MSK_DOWN_STORAGE_FAILED) &&
-        row->status == MSK_MOVE_FAILED) {
+        (row->status == MSK_MOVE_FAILED || fate->move->is_left_for_boot)) {
         g_free(record->reason);
         record->reason = g_strdup(row->message);
     }
@@ -183,7 +191,8 @@ store_fates(const MskEvacuation *self)
         bool is_at_home = self->off_us == 0 && row->start_us <= 0 && move->instance != NULL &&
                           move->instance->error == MSK_NOT_IN_ERROR && !move->instance->is_leaving;
         bool is_due = has_left(move) ? msk_down_find(down, row->instance_uuid) != NULL
-                                     : row->status != MSK_MOVE_IGNORED && should_run && !is_at_home;
+                                     : move->is_left_for_boot || (row->status != MSK_MOVE_IGNORED &&
+                                                                  should_run && !is_at_home);
 
         goes_on = !is_due || msk_recovery_change_in(recovery, &scope, store_fate,
                                                     &(Fate){move, recovery->failed_at}, NULL);
@@ -275,6 +284,49 @@ plan(MskEvacuation *self)
     return outcome == MSK_DONE ? msk_round_store(self) : outcome;
 }
 
+static bool
+copy_unless_powered_on(MskRecordChange *change, void *ret)
+{
+    MskHostRecord **copy = ret;
+
+    g_clear_pointer(copy, msk_host_record_free); /* a transaction can be repeated */
+    *copy = msk_is_first_power_on(change) ? msk_host_record_copy(change->host) : NULL;
+    return false;
+}
+
+/* Returns: (transfer full) (nullable) the host's record, if auto_power_on will start it when it is
+ * down. */
+static MskHostRecord *
+read_if_powered_on_next(MskEvacuation *self)
+{
+    MskRecovery *recovery = self->recovery;
+    const MskRecordScope scope = {
+        .host_uuid = recovery->host->uuid, .with_work = true, .is_read_only = true};
+    g_autoptr(MskHostRecord) record = NULL;
+
+    return self->settings.auto_power_on && self->settings.restart_after_boot &&
+                   msk_recovery_change_in(recovery, &scope, copy_unless_powered_on,
+                                          (void *) &record, NULL) &&
+                   record != NULL && msk_would_power_on(recovery->context, record)
+               ? g_steal_pointer(&record)
+               : NULL;
+}
+
+/* A host that a watchdog or the blocklist has fenced has probably lost its BMC too. */
+static bool
+can_count_on_boot(MskEvacuation *self)
+{
+    g_autoptr(MskHostRecord) record = read_if_powered_on_next(self);
+
+    if (record == NULL) {
+        return false;
+    }
+    MskProofKind proof = msk_host_proof(record).kind;
+
+    return proof != MSK_PROOF_WATCHDOG && proof != MSK_PROOF_CUT_OFF &&
+           record->power.unanswered_since.us == 0;
+}
+
 static MskOutcome
 move(MskEvacuation *self)
 {
@@ -283,7 +335,12 @@ move(MskEvacuation *self)
     if (outcome != MSK_DONE || self->moves->len == 0) {
         return outcome;
     }
+    self->is_power_on_next = can_count_on_boot(self);
     outcome = msk_move_by_method(self);
+    if ((outcome == MSK_DONE || outcome == MSK_NEVER) && !msk_move_order_leave_for_boot(self)) {
+        self->recovery->ended = false;
+        return MSK_STOPPED;
+    }
     if (outcome == MSK_DONE) {
         msk_recovery_event(self->recovery, MSK_EVENT_EVACUATED, NULL);
     }
@@ -385,7 +442,11 @@ has_left_any(const MskEvacuation *self)
 typedef struct {
     MskHostInput input;
     const char *cause;
-    bool has_open_moves; /* of EVACUATED */
+    /* Of EVACUATED. */
+    bool has_open_moves;
+    bool keeps_instances;
+    bool powers_on;      /* for those */
+    const char *failure; /* (nullable) why some can never move */
 } Ending;
 
 static bool
@@ -401,6 +462,15 @@ store_ending(MskRecordChange *change, void *data)
     /* The attempt may be cancelled during its last hooks. */
     if (ending->input == MSK_INPUT_EVACUATED) {
         record->has_open_moves = ending->has_open_moves;
+    }
+    /* One transaction orders the power-on too, so that no operator is called in between. */
+    if (ending->keeps_instances && record->state == MSK_HOST_DOWN && !record->wish.maintenance) {
+        msk_host_record_keep_instances(record);
+        g_free(record->failure);
+        record->failure = g_strdup(ending->failure);
+        if (ending->powers_on) {
+            (void) msk_store_power_on(change, NULL); /* or an operator has ordered it */
+        }
     }
     if (ending->input == MSK_INPUT_DRY_RUN) {
         record->attempts.next = MSK_NEVER_AGAIN;
@@ -432,13 +502,68 @@ note_unmoved(const MskEvacuation *self)
     }
 }
 
+static bool
+has_move(const MskEvacuation *self, bool (*is_such)(const MskMove *move))
+{
+    for (unsigned i = 0; i < self->moves->len; i++) {
+        if (is_such(msk_move_at(self, i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_left_for_boot(const MskMove *move)
+{
+    return move->is_left_for_boot;
+}
+
+static bool
+is_unmovable(const MskMove *move)
+{
+    return move->outcome == MSK_NEVER;
+}
+
+/* @failure: (nullable) Returns: false when the recovery was stopped. */
+static bool
+store_down(MskEvacuation *self, const char *cause, const char *failure)
+{
+    bool keeps_instances = failure != NULL || has_move(self, is_left_for_boot);
+    g_autoptr(MskHostRecord) to_power_on = keeps_instances ? read_if_powered_on_next(self) : NULL;
+    Ending ending = {.input = MSK_INPUT_EVACUATED,
+                     .cause = cause,
+                     .has_open_moves = self->recovery->has_open_moves,
+                     .keeps_instances = keeps_instances,
+                     .powers_on = to_power_on != NULL,
+                     .failure = failure};
+    const MskRecordScope scope = {.host_uuid = self->recovery->host->uuid,
+                                  .with_work = ending.powers_on};
+
+    return msk_recovery_change_in(self->recovery, &scope, store_ending, &ending, NULL);
+}
+
+/* The attempt has ended with its message. Another one would find the same, so the notification
+ * fails at once. */
+static void
+end_unmovable(MskEvacuation *self)
+{
+    MskRecovery *recovery = self->recovery;
+
+    recovery->status = MSK_NOTIFICATION_FAILED;
+    recovery->ended = store_down(self, "only instances that cannot be evacuated are left on it",
+                                 recovery->message);
+}
+
 static void
 end_evacuated(MskEvacuation *self)
 {
     bool has_moves = self->rows->len > 0;
     bool evacuates =
         has_task(self, MSK_HOST_TASK_PREPARE) && has_task(self, MSK_HOST_TASK_EVACUATE);
-    const char *reason = !evacuates           ? "the flow evacuates nothing"
+    const char *reason = !evacuates ? "the flow evacuates nothing"
+                         : has_move(self, is_left_for_boot)
+                             ? "the instances that are left on it start there when it has booted"
                          : has_excluded(self) ? "only excluded instances are left on it"
                          : has_left_any(self)
                              ? "only instances that are not to be moved are left on it"
@@ -449,10 +574,7 @@ end_evacuated(MskEvacuation *self)
         note_unmoved(self);
     }
     /* The host is empty whether or not the last hooks succeed. */
-    if (msk_recovery_change(self->recovery, store_ending,
-                            &(Ending){MSK_INPUT_EVACUATED, reason, self->recovery->has_open_moves},
-                            NULL) &&
-        run_hooks(self, MSK_FLOW_MAX_TASKS) == MSK_DONE) {
+    if (store_down(self, reason, NULL) && run_hooks(self, MSK_FLOW_MAX_TASKS) == MSK_DONE) {
         finish(self->recovery, evacuates && !has_moves && self->recovery->next_hook == 0, reason);
     }
 }
@@ -607,6 +729,9 @@ recover(MskEvacuation *self, Start start, const MskRecordChanged *begun)
         end_evacuated(self);
     } else if (outcome == MSK_HOST_ALIVE) {
         end_alive(self);
+    } else if (outcome == MSK_NEVER && has_move(self, is_unmovable) && !recovery->has_open_moves &&
+               !msk_recovery_is_stopped(recovery)) {
+        end_unmovable(self);
     }
 }
 
@@ -653,6 +778,9 @@ msk_recover_host(MskRecovery *recovery)
             finish(recovery, self.rows->len == 0 && recovery->next_hook == 0,
                    "the host has been evacuated");
         }
+    } else if (beginning.start == START_UNMOVABLE) {
+        (void) msk_recovery_end(recovery, MSK_NOTIFICATION_FAILED, true,
+                                "instances are left on the host", g_strdup(begun.host->failure));
     } else if (beginning.start == START_EVACUATED) {
         finish(recovery, self.rows->len == 0, "the host has been evacuated already");
     } else if (beginning.start == START_SUPERSEDED) {

@@ -173,6 +173,9 @@ store_maintenance_end(MskRecordChange *change, void *data)
     }
     record->wish.maintenance = record->wish.is_cancelled = false;
     msk_host_record_enter(record, state, "an operator ended its maintenance", change->now);
+    if (state == MSK_HOST_DOWN && msk_attempts_are_over(&record->attempts)) {
+        msk_host_record_keep_instances(record); /* the maintenance had replaced that wait */
+    }
     msk_record_change_add_event(change, (MskEventKind) (MSK_EVENT_HOST_IN_SERVICE + record->state),
                                 MSK_DETAILS("from", "maintenance", "cause", record->cause));
     return true;
@@ -227,6 +230,8 @@ store_giving_up(MskRecordChange *change, void *data)
     if (((const MskHostCommand *) data)->is_last && host->state == MSK_HOST_EVACUATING &&
         !host->wish.is_cancelled && !host->has_open_moves) {
         (void) msk_host_apply(change, MSK_INPUT_EVACUATED, "its last instance was given up");
+    } else if (((const MskHostCommand *) data)->is_last && msk_host_keeps_instances(host)) {
+        msk_host_set_wait(change->host, MSK_WAIT_NONE, NULL, (MskWallTime){0});
     }
     return true;
 }

@@ -14,8 +14,8 @@ static MskGain
 gain_of(const GArray *verdicts, const MskTarget *host, const MskHostSettings *settings)
 {
     bool has_instances = false;
-    bool has_excluded = false;
-    bool would_end = true; /* the evacuation; only then does auto_power_on start the host */
+    bool has_startable = false; /* that waits for the boot of its host */
+    bool would_end = true;      /* the evacuation; only then does auto_power_on start the host */
 
     for (unsigned i = 0; i < verdicts->len; i++) {
         const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
@@ -28,13 +28,14 @@ gain_of(const GArray *verdicts, const MskTarget *host, const MskHostSettings *se
         if (verdict->fate != MSK_FATE_STAYS) {
             return MSK_GAIN_EVACUATION;
         }
-        bool is_excluded = msk_reason_type(verdict->reason)->cause == MSK_CAUSE_EXCLUSION;
+        MskCause cause = msk_reason_type(verdict->reason)->cause;
+        bool is_tied = cause == MSK_CAUSE_EXCLUSION || cause == MSK_CAUSE_INSTANCE;
 
         has_instances = true;
-        has_excluded = has_excluded || is_excluded;
-        would_end = would_end && (is_excluded || verdict->reason == MSK_REASON_NOT_MARKED);
+        has_startable = has_startable || (is_tied && instance->restart_obstacle == MSK_REASON_NONE);
+        would_end = would_end && (is_tied || verdict->reason == MSK_REASON_NOT_MARKED);
     }
-    if (has_excluded && would_end && settings->auto_power_on && settings->restart_after_boot) {
+    if (has_startable && would_end && settings->auto_power_on && settings->restart_after_boot) {
         return MSK_GAIN_BY_POWER_ON;
     }
     return has_instances ? MSK_GAIN_NO_TARGETS : MSK_GAIN_NO_INSTANCES;

@@ -142,6 +142,20 @@ step_evacuating(const MskHostFacts *facts)
     return attempt_when_due(facts, MSK_HOST_RECOVER);
 }
 
+/* Only `recovery retry` makes an attempt due on such a host. It passes the gates again. */
+static MskHostStep
+step_down(const MskHostFacts *facts)
+{
+    const MskHostRecord *record = facts->record;
+    bool is_retried = msk_host_keeps_instances(record) && record->attempts.n_failed > 0 &&
+                      record->attempts.next.us == 0 && !record->attempts.is_claimed &&
+                      !record->wish.is_cancelled;
+
+    return is_retried && !msk_host_is_being_powered_on(record, facts->now)
+               ? enter_by(MSK_INPUT_NEEDS_PROOF, "its recovery is tried again")
+               : step(MSK_HOST_WATCH);
+}
+
 static MskHostStep
 step_returning(const MskHostFacts *facts)
 {
@@ -188,7 +202,7 @@ msk_host_next_step(const MskHostFacts *facts)
     case MSK_HOST_EVACUATING:
         return step_evacuating(facts);
     case MSK_HOST_DOWN:
-        return step(MSK_HOST_WATCH);
+        return step_down(facts);
     case MSK_HOST_RETURNING:
         return step_returning(facts);
     case MSK_HOST_MAINTENANCE:
@@ -291,9 +305,9 @@ enter(MskRecordChange *change, MskHostState state, const char *cause)
     if (is_new_failure || state == MSK_HOST_DEGRADED) {
         record->wish.is_released = false;
         g_clear_pointer(&record->failure, g_free);
-        /* Open moves belong to the last receipt, and so does the cancellation of a host that is
-         * down. */
-        if (!record->has_open_moves &&
+        /* Open moves belong to the last receipt. So do the instances that it has left on a host
+         * that is down, and the cancellation of such a host. */
+        if (!record->has_open_moves && !msk_host_keeps_instances(record) &&
             !(record->state == MSK_HOST_DOWN && record->wish.is_cancelled)) {
             record->attempts.n_failed = 0;
         }

@@ -50,6 +50,9 @@ typedef struct {
 
 static const Case cases[] = {
     {"a host that is down", NULL, DOWN | OFF, 900, SOON(NONE), NULL},
+    {"instances are left on it", "boot", DOWN | OFF, 900, OPERATOR(BOOT), "cannot be evacuated"},
+    {"and it is being powered on", "boot", DOWN | OFF | TIMED, 900, AT_ITS_TIME(BOOT),
+     "powered on"},
     {"a host that is back", "return", RETURNING, 900, SOON(NONE), NULL},
 
     {"a pause", "paused", 0, 1, OPERATOR(PAUSED), "until the pause ends"},

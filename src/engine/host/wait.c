@@ -143,6 +143,12 @@ static const MskWaitType types[MSK_N_WAITS] = {
          .life_poll_us = MSK_SECONDS(2),
          .advice = "Start that service of Nova; the evacuation then continues by itself"},
     [MSK_WAIT_START_ORDER] = {.name = MSK_WAITS_FOR_START_ORDER},
+    [MSK_WAIT_BOOT] =
+        {.name = MSK_WAITS_FOR_BOOT,
+         .outlook = "The instances that are left on it cannot be evacuated. They stay down until "
+                    "it has booted.",
+         .timed_outlook =
+             "It is being powered on. The engine then starts the instances that are left on it."},
     [MSK_WAIT_RETURN] = {.name = "return"},
 
     [MSK_WAIT_CANCELLED] = {.outlook = "Its recovery was cancelled, so the engine does nothing "
@@ -279,7 +285,7 @@ kind_of(const MskHostRecord *record)
     MskWaitKind stored = msk_stored_wait(record);
 
     if (!msk_host_state_is_failed(record->state) || record->state == MSK_HOST_DOWN) {
-        return MSK_WAIT_NONE;
+        return msk_host_keeps_instances(record) ? MSK_WAIT_BOOT : MSK_WAIT_NONE;
     }
     if (record->wish.is_cancelled) {
         return MSK_WAIT_CANCELLED;
@@ -341,6 +347,8 @@ msk_host_wait(const MskHostRecord *record, MskRecordTime now)
 
     if (kind == MSK_WAIT_NEXT_ATTEMPT) {
         wait.until = msk_to_wall(record->attempts.next, record->ahead_us);
+    } else if (kind == MSK_WAIT_BOOT) {
+        wait.until = msk_host_is_being_powered_on(record, now) ? record->wait_until : wait.until;
     } else if (type->name != NULL || kind == MSK_WAIT_SILENCE) {
         wait.until = record->wait_until;
     }

@@ -34,6 +34,7 @@ typedef enum {
     /* After the gates. */
     MSK_WAIT_SCHEDULER,
     MSK_WAIT_START_ORDER,
+    MSK_WAIT_BOOT, /* it is down, and instances are to start on it */
     MSK_WAIT_RETURN,
     /* These have no stored name, and follow from the rest of the record. */
     MSK_WAIT_CANCELLED,
@@ -88,7 +89,8 @@ typedef struct {
     bool is_overdue;          /* the host has waited for longer than a recovery that goes well */
 } MskHostWait;
 
-/** msk_host_wait: Returns: MSK_WAIT_NONE unless the host has failed, and is not down yet. */
+/** msk_host_wait: Returns: MSK_WAIT_NONE unless the host has failed, and is not down yet or keeps
+ * instances. */
 MskHostWait msk_host_wait(const MskHostRecord *record, MskRecordTime now);
 
 /** msk_wait_type: Returns: (static) */

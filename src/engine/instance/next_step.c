@@ -194,8 +194,9 @@ step_waiting(const MskInstanceFacts *facts)
 
     if (ruling.kind != MSK_ALLOWED && !record->has_left) {
         /* The reason that its evacuation has left says more. */
-        bool is_explained = facts->host->state == MSK_HOST_EVACUATING && record->reason != NULL &&
-                            !facts->host->wish.maintenance;
+        bool is_explained =
+            (facts->host->state == MSK_HOST_EVACUATING || msk_host_keeps_instances(facts->host)) &&
+            record->reason != NULL && !facts->host->wish.maintenance;
 
         return step(MSK_INSTANCE_WAIT, is_explained ? NULL : ruling.reason);
     }

@@ -8,6 +8,7 @@
 #include "engine/core/host_backend.h"
 #include "engine/core/life_check.h"
 #include "engine/core/records.h"
+#include "engine/failure/auto_power_on.h"
 #include "engine/failure/host_fencing.h"
 #include "engine/failure/power_facts.h"
 #include "engine/host/next_step.h"
@@ -261,7 +262,8 @@ needs_evacuation(const MskJob *job, const MskHostSettings *settings, const MskIn
                                      NULL) == MSK_STORE_DONE &&
            !msk_is_given_up_since(record, host->evidence.missing_since) &&
            !msk_instance_is_suspect(record) &&
-           (host->state == MSK_HOST_DOWN || !msk_down_was_lost_with_host(record));
+           ((host->state == MSK_HOST_DOWN && !msk_host_keeps_instances(host)) ||
+            !msk_down_was_lost_with_host(record));
 }
 
 static bool
@@ -271,7 +273,7 @@ store_arrival(MskRecordChange *change, void *data)
     const MskHostRecord *record = change->host;
 
     if (record->since.us != seen->since.us || record->wish.maintenance ||
-        record->attempts.is_claimed ||
+        record->attempts.is_claimed || msk_host_is_being_powered_on(record, change->now) ||
         !msk_host_recover_again(change, "an instance that should run was found on it")) {
         return false;
     }
@@ -322,6 +324,32 @@ watch_arrivals(MskJobs *jobs, const MskHostRecord *record, MskRecordTime now)
     if (msk_jobs_is_due(jobs, key, MAX(age_us / 4, MSK_RETURN_POLL_US))) {
         msk_jobs_start(jobs, key, check_arrivals, msk_host_record_copy(record),
                        (GDestroyNotify) msk_host_record_free);
+    }
+}
+
+static bool
+store_emptied(MskRecordChange *change, void *seen)
+{
+    if (!is_as_seen(change->host, seen)) {
+        return false;
+    }
+    msk_host_set_wait(change->host, MSK_WAIT_NONE, NULL, (MskWallTime){0});
+    return true;
+}
+
+/* The instances that waited for its boot were stopped, deleted, given up or moved by hand. What
+ * fails is tried again by the next job. */
+static void
+end_wait_for_boot(const MskJob *job, MskHostRecord *record)
+{
+    const MskRecordScope scope = {.host_uuid = record->host->uuid};
+    g_autoptr(GPtrArray) down = NULL;
+
+    if (msk_host_keeps_instances(record) &&
+        msk_store_down_list(job->context->store, scope.host_uuid, &down, NULL) == MSK_STORE_DONE &&
+        down->len == 0) {
+        (void) msk_records_change(job->context, &job->lease, &scope, store_emptied, record, NULL,
+                                  NULL); /* as above */
     }
 }
 
@@ -565,6 +593,7 @@ check_host(const MskJob *job)
     } else if (action == MSK_HOST_AUTO_RETURN && check.life.signs == MSK_SIGNS_STEADY) {
         return_automatically(&self, msk_life_check_last_heard(&check));
     } else if (action == MSK_HOST_WATCH) {
+        end_wait_for_boot(job, view.status);
         msk_order_power_on(job, view.status);
     }
 }

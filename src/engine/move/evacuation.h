@@ -25,13 +25,14 @@ typedef struct MskMove {
     MskMoveRow *row;
     const MskInstance *instance; /* (nullable) NULL: an earlier try may have moved it */
     MskVerdict verdict;          /* with an instance; it points into the round's plan */
-    MskTarget *target; /* (nullable) the planner's choice, among the evacuation's targets */
-    bool is_held;      /* the verdict keeps it from being tried in this round */
-    bool is_deferred;  /* by the start order; see move_order.h */
-    bool is_steered;   /* its request names the target of the verdict */
-    bool is_given_up;  /* since it began: what is under way is followed, and nothing is requested */
-    bool goes_first;   /* it is one of those that get a place at once */
-    bool is_settled;   /* the backend has seen that nothing is under way for its instance */
+    MskTarget *target;     /* (nullable) the planner's choice, among the evacuation's targets */
+    bool is_held;          /* the verdict keeps it from being tried in this round */
+    bool is_deferred;      /* by the start order; see move_order.h */
+    bool is_left_for_boot; /* it was deferred, and starts on its host, which is to be powered on */
+    bool is_steered;       /* its request names the target of the verdict */
+    bool is_given_up; /* since it began: what is under way is followed, and nothing is requested */
+    bool goes_first;  /* it is one of those that get a place at once */
+    bool is_settled;  /* the backend has seen that nothing is under way for its instance */
     bool is_on_its_way; /* it has failed, and the backend may still complete it */
     MskOutcome outcome;
 } MskMove;
@@ -66,7 +67,8 @@ typedef struct MskEvacuation {
     const char *host;
     MskHostSettings settings; /* reloaded until the gates are open */
     MskRecordTime missing_since;
-    GPtrArray *rows; /* MskMoveRow: all of the notification, the oldest first */
+    bool is_power_on_next; /* by auto_power_on, once the host is down */
+    GPtrArray *rows;       /* MskMoveRow: all of the notification, the oldest first */
 
     MskListing listing; /* the backend may make the first one while it isolates the host */
 

@@ -103,12 +103,14 @@ store_end(const MskEvacuation *evacuation, const MskMove *move, MskStartState st
     }
 }
 
+/* An evacuation that outlasts its move is still open, so the instance keeps its place in the order.
+ */
 void
 msk_move_order_note_end(const MskEvacuation *evacuation, const MskMove *move)
 {
     bool runs = move->row->status == MSK_MOVE_SUCCEEDED && msk_move_starts_instance(move->row);
 
-    if (move->outcome != MSK_RETRY_LATER || !has_other_way(evacuation)) {
+    if (!move->is_on_its_way && (move->outcome != MSK_RETRY_LATER || !has_other_way(evacuation))) {
         store_end(evacuation, move, runs ? MSK_START_RUNS : MSK_START_DROPPED);
     }
 }
@@ -117,8 +119,10 @@ void
 msk_move_order_drop_failed(const MskEvacuation *evacuation)
 {
     for (unsigned i = 0; i < evacuation->moves->len; i++) {
-        if (msk_move_at(evacuation, i)->row->status == MSK_MOVE_FAILED) {
-            store_end(evacuation, msk_move_at(evacuation, i), MSK_START_DROPPED);
+        const MskMove *move = msk_move_at(evacuation, i);
+
+        if (move->row->status == MSK_MOVE_FAILED && !move->is_on_its_way) {
+            store_end(evacuation, move, MSK_START_DROPPED);
         }
     }
 }
@@ -230,23 +234,93 @@ msk_move_order_poll(MskMoveOrder *self)
     }
 }
 
-/* Not while moves run. */
+/* ---- the end of the round --------------------------------------------------------------- */
+
+/* What becomes of the moves that still wait. */
+typedef enum {
+    KEEP_WAITING,
+    LEAVE_TO_NEXT_ATTEMPT, /* this one ends, which calls an operator */
+    LEAVE_FOR_BOOT,
+} Fate;
+
 static bool
-has_move_to_retry(const MskEvacuation *evacuation)
+has_outcome(const MskEvacuation *evacuation, MskOutcome outcome)
 {
     for (unsigned i = 0; i < evacuation->moves->len; i++) {
-        if (msk_move_at(evacuation, i)->outcome == MSK_RETRY_LATER) {
+        if (msk_move_at(evacuation, i)->outcome == outcome) {
             return true;
         }
     }
     return false;
 }
 
-static void
+/* Whether an instance that should run can only come back on this host. */
+static bool
+is_boot_awaited(const MskEvacuation *evacuation)
+{
+    for (unsigned i = 0; i < evacuation->instances->len; i++) {
+        const MskInstance *instance = g_ptr_array_index(evacuation->instances, i);
+
+        if (instance->should_run &&
+            (instance->is_marked || evacuation->settings.evacuate_all_instances) &&
+            msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
+            return true;
+        }
+    }
+    return has_outcome(evacuation, MSK_NEVER);
+}
+
+/* Whether a move is known to wait beyond @until_us, for the delay of an instance that runs. */
+static bool
+waits_beyond(const MskMoveOrder *self, int64_t until_us)
+{
+    MskEvacuation *evacuation = self->evacuation;
+    MskRecovery *recovery = evacuation->recovery;
+    g_auto(MskHostView) view = {0};
+    g_autoptr(GPtrArray) entries = NULL;
+
+    if (MSK_RECOVERY_RETRY(recovery, msk_host_table_view, recovery->context->hosts, recovery->host,
+                           &evacuation->settings, &view) != MSK_STORE_DONE ||
+        MSK_RECOVERY_STORE(recovery, msk_store_start_queue, NULL, &entries) != MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; i < self->waiting->len; i++) {
+        const MskMove *move = g_ptr_array_index(self->waiting, i);
+        const MskStartEntry *entry = msk_start_entries_find(entries, move->instance->uuid);
+
+        if (entry != NULL && msk_is_later(msk_start_not_before(entry, entries),
+                                          msk_time_add(view.now, until_us - msk_now_us()))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The start order of one project must not hold up the others. But a boot takes minutes, and may
+ * fail, so a short wait is worth an evacuation. Not while moves run. */
+static Fate
+choose_fate(const MskMoveOrder *self, int64_t began_us)
+{
+    const MskEvacuation *evacuation = self->evacuation;
+    int64_t until_us = began_us + MSK_ORDER_PATIENCE_US;
+
+    if (has_outcome(evacuation, MSK_RETRY_LATER)) {
+        return LEAVE_TO_NEXT_ATTEMPT;
+    }
+    if (!evacuation->is_power_on_next) {
+        return has_outcome(evacuation, MSK_NEVER) ? LEAVE_TO_NEXT_ATTEMPT : KEEP_WAITING;
+    }
+    return is_boot_awaited(evacuation) && (msk_now_us() >= until_us || waits_beyond(self, until_us))
+               ? LEAVE_FOR_BOOT
+               : KEEP_WAITING;
+}
+
+static Fate
 wait_for_deferred(MskMoveOrder *self)
 {
     MskEvacuation *evacuation = self->evacuation;
-    int64_t busy_us = msk_now_us();
+    int64_t began_us = msk_now_us();
+    int64_t busy_us = began_us;
 
     while ((self->waiting->len > 0 || self->n_running > 0) &&
            msk_recovery_pause(evacuation->recovery, MSK_MOVE_POLL_US)) {
@@ -257,28 +331,56 @@ wait_for_deferred(MskMoveOrder *self)
 
         busy_us = is_busy ? msk_now_us() : busy_us;
         bool is_idle = !is_busy && msk_now_us() - busy_us > MSK_ORDER_ANSWER_US;
+        Fate fate = is_idle ? choose_fate(self, began_us) : KEEP_WAITING;
 
-        if (is_idle && has_move_to_retry(evacuation)) {
-            break;
+        if (fate != KEEP_WAITING) {
+            return fate;
         }
         show_idle(self, is_idle);
     }
+    return LEAVE_TO_NEXT_ATTEMPT; /* if the recovery was stopped, and any is left */
 }
 
 bool
 msk_move_order_finish(MskMoveOrder *self)
 {
-    wait_for_deferred(self);
+    bool is_for_boot = wait_for_deferred(self) == LEAVE_FOR_BOOT;
+
     show_idle(self, false);
     msk_evacuation_share_places(self->evacuation); /* stopped moves need a place to end */
     g_ptr_array_unref(self->threads);
 
-    bool is_none_left = self->waiting->len == 0;
+    bool is_none_left = self->waiting->len == 0 || is_for_boot;
 
     for (unsigned i = 0; i < self->waiting->len; i++) {
-        ((MskMove *) g_ptr_array_index(self->waiting, i))->outcome = MSK_RETRY_LATER;
+        MskMove *move = g_ptr_array_index(self->waiting, i);
+
+        move->is_left_for_boot = is_for_boot;
+        move->outcome = is_for_boot ? MSK_DONE : MSK_RETRY_LATER;
     }
     g_ptr_array_unref(self->waiting);
     g_free(self);
     return is_none_left;
+}
+
+/* Their outages go on, so the moves get no event, which would end those. */
+bool
+msk_move_order_leave_for_boot(MskEvacuation *evacuation)
+{
+    for (unsigned i = 0; i < evacuation->moves->len; i++) {
+        const MskMove *move = msk_move_at(evacuation, i);
+
+        if (!move->is_left_for_boot) {
+            continue;
+        }
+        (void) msk_move_end(
+            move->row, MSK_MOVE_IGNORED,
+            MSK_STAYS_ON_HOST
+            "it waits by the start order, and its host is powered on meanwhile"); /* the move has
+                                                                                     its outcome */
+        if (!msk_evacuation_save(evacuation, move->row)) {
+            return false;
+        }
+    }
+    return true;
 }

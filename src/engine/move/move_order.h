@@ -27,11 +27,17 @@ void msk_move_order_poll(MskMoveOrder *self);
 
 /**
  * msk_move_order_finish: when the other moves have ended. Waits for the deferred ones, and frees
- * @self. If a move has failed, its next try must not wait for them, so they are left to that try.
+ * @self. If a move has failed, its next try and the call for an operator must not wait for them, so
+ * they are left to that try. If other instances wait for the power-on of the host, they are left
+ * for its boot.
  *
- * Returns: whether none was left.
+ * Returns: whether none was left to another try.
  */
 bool msk_move_order_finish(MskMoveOrder *self);
+
+/** msk_move_order_leave_for_boot: ends those moves, after the last round of the last attempt.
+ *  Returns: false when the recovery was stopped. */
+bool msk_move_order_leave_for_boot(MskEvacuation *evacuation);
 
 /** msk_move_order_note_end: tells the queue how a move has ended. Any thread. */
 void msk_move_order_note_end(const MskEvacuation *evacuation, const MskMove *move);

@@ -448,7 +448,8 @@ run_the_rest(void *data, unsigned i)
 
     if (waits_for_starts(data, move) && has_reserved_host_failed(data)) {
         move->outcome = MSK_RETRY_LATER;
-    } else if (msk_move_is_overcommitted(move) || waits_for_starts(data, move)) {
+    } else if (!move->is_left_for_boot &&
+               (msk_move_is_overcommitted(move) || waits_for_starts(data, move))) {
         run_move(data, move);
     }
 }

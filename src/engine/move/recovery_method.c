@@ -387,25 +387,34 @@ go_second_way(Moving *self, MskWay way)
     self->outcome = msk_recovery_is_stopped(self->recovery) ? MSK_STOPPED : self->outcome;
 }
 
+/* Returns: (nullable) the message of the first move that has failed with @outcome. */
+static const char *
+find_reason(const MskEvacuation *evacuation, MskOutcome outcome)
+{
+    for (unsigned i = 0; i < evacuation->moves->len; i++) {
+        const MskMove *move = msk_move_at(evacuation, i);
+
+        if (move->row->status == MSK_MOVE_FAILED && move->outcome == outcome &&
+            move->row->message != NULL) {
+            return move->row->message;
+        }
+    }
+    return NULL;
+}
+
 static MskOutcome
 fail(const Moving *self)
 {
     MskEvacuation *evacuation = self->evacuation;
-    const char *why = NULL;
 
     if (self->n_rounds == 0) {
         return msk_evacuation_fail(evacuation, MSK_RETRY_LATER, MSK_EVENT_EVACUATION_FAILED,
                                    "No reserved_hosts available for evacuation.",
                                    "Add a reserved host to the segment.");
     }
-    /* The reason is that of the first instance for which another attempt can help, if any. */
-    for (unsigned i = 0; i < evacuation->moves->len && why == NULL; i++) {
-        const MskMove *move = &g_array_index(evacuation->moves, MskMove, i);
+    const char *why = find_reason(evacuation, MSK_RETRY_LATER);
 
-        why = move->row->status == MSK_MOVE_FAILED && move->outcome == self->outcome
-                  ? move->row->message
-                  : NULL;
-    }
+    why = why != NULL ? why : find_reason(evacuation, MSK_NEVER);
     g_autofree char *uuids = msk_round_list(evacuation, MSK_MOVE_FAILED, MSK_MOVE_FAILED);
     g_autofree char *reason =
         g_strdup_printf("Failed to evacuate instances '%s' from host '%s': %s", uuids,

@@ -40,12 +40,20 @@ msk_host_course(const MskHostRecord *host, const MskHostSettings *settings,
         return (holds & (MSK_HOLD_MAINTENANCE | MSK_HOLD_SEGMENT)) != 0 ? MSK_COURSE_HELD
                                                                         : MSK_COURSE_BOOT;
     }
+    if (holds == 0 && msk_host_keeps_instances(host)) {
+        return MSK_COURSE_RETRY;
+    }
     if (holds != 0 || host->state == MSK_HOST_DOWN) {
         return MSK_COURSE_HELD;
     }
     if (host->state == MSK_HOST_EVACUATING && !host->attempts.is_claimed &&
         !msk_attempts_are_due(&host->attempts, overview->now)) {
         return msk_attempts_are_over(&host->attempts) ? MSK_COURSE_HELD : MSK_COURSE_RETRY;
+    }
+    /* Nova goes on with open evacuations, and an attempt that is due begins within seconds. */
+    if (host->state == MSK_HOST_EVACUATING &&
+        (host->has_open_moves || (!host->attempts.is_claimed && host->waits_for == NULL))) {
+        return MSK_COURSE_EVACUATION;
     }
     return will_pass_gate(host, overview->now) ? MSK_COURSE_EVACUATION : MSK_COURSE_HELD;
 }
@@ -71,7 +79,9 @@ is_expected_by_evacuation(const MskStartFacts *facts)
         msk_is_given_up_since(facts->record, failed_at) || msk_instance_is_suspect(facts->record)) {
         return false;
     }
-    if (facts->course == MSK_COURSE_RETRY && (!is_open || entry->state == MSK_START_RECALLED)) {
+    /* A recalled instance has had its attempt, unless that has left its evacuation open. */
+    if (facts->course == MSK_COURSE_RETRY &&
+        (!is_open || (entry->state == MSK_START_RECALLED && !facts->host->has_open_moves))) {
         return false;
     }
     /* During its move Nova can show it in error, or on its target. */
@@ -154,6 +164,22 @@ msk_start_settle(const MskStartFacts *facts)
     bool is_held = facts->course == MSK_COURSE_HELD || (is_booted && !is_start_allowed(facts));
 
     return entry->state == MSK_START_WAITING && is_held ? MSK_START_HELD : entry->state;
+}
+
+MskRecordTime
+msk_start_not_before(const MskStartEntry *entry, const GPtrArray *queue)
+{
+    MskRecordTime latest = {0};
+
+    for (unsigned i = 0; i < queue->len; i++) {
+        const MskStartEntry *other = g_ptr_array_index(queue, i);
+
+        if (other->state == MSK_START_RUNS && other->order < entry->order &&
+            g_str_equal(other->scope, entry->scope)) {
+            latest = msk_later_of(latest, msk_time_add(other->since, MSK_SECONDS(other->delay_s)));
+        }
+    }
+    return latest;
 }
 
 MskStartEntry *

@@ -14,7 +14,7 @@
 typedef enum {
     MSK_COURSE_HELD,       /* nothing comes back from it without an operator */
     MSK_COURSE_EVACUATION, /* under way, or the host is passing its gates */
-    MSK_COURSE_RETRY,      /* an attempt to evacuate it has failed, and the next is not due */
+    MSK_COURSE_RETRY,      /* an attempt to evacuate it has ended, and has left instances on it */
     MSK_COURSE_BOOT,       /* it counts as alive, so its instances are started where they are */
 } MskHostCourse;
 
@@ -36,6 +36,10 @@ bool msk_start_is_expected(const MskStartFacts *facts);
 
 /** msk_start_settle: @facts: with an open entry. Returns: its state by the records. */
 MskStartState msk_start_settle(const MskStartFacts *facts);
+
+/** msk_start_not_before: @queue: (element-type MskStartEntry)
+ *  Returns: when the delays of the running instances that come before @entry are over; or 0. */
+MskRecordTime msk_start_not_before(const MskStartEntry *entry, const GPtrArray *queue);
 
 /** msk_start_entry_of: Returns: (transfer full) for msk_store_start_enter(). */
 MskStartEntry *msk_start_entry_of(const MskInstance *instance, const MskHost *host,

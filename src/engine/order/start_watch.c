@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "engine/core/records.h"
+#include "engine/host/next_step.h"
 #include "engine/order/start_hosts.h"
 #include "engine/settings/time_limits.h"
 
@@ -240,6 +241,11 @@ make_attempt_due(MskRecordChange *change, G_GNUC_UNUSED void *data)
 {
     MskAttempts *attempts = &change->host->attempts;
 
+    if (msk_host_keeps_instances(change->host)) {
+        return !attempts->is_claimed && !msk_host_is_being_powered_on(change->host, change->now) &&
+               msk_host_recover_again(change,
+                                      "it has not booted, and the turn of an instance has come");
+    }
     if (change->host->state != MSK_HOST_EVACUATING || attempts->is_claimed ||
         msk_attempts_are_over(attempts)) {
         return false;
@@ -248,7 +254,8 @@ make_attempt_due(MskRecordChange *change, G_GNUC_UNUSED void *data)
     return true;
 }
 
-/* An attempt in which another move has failed ends without the moves that wait. */
+/* An attempt ends without the moves that wait if another move has failed, or if the host is to be
+ * powered on. */
 static void
 recall(Pass *self, MskStartEntry *entry)
 {
@@ -257,11 +264,23 @@ recall(Pass *self, MskStartEntry *entry)
     g_autoptr(GError) error = NULL; /* the next pass tries again */
 
     if (host != NULL && host->course == MSK_COURSE_RETRY &&
+        !msk_host_is_being_powered_on(host->record, self->now) &&
         msk_records_change(self->job->context, &self->job->lease, &scope, make_attempt_due, NULL,
                            NULL, &error) == MSK_STORE_DONE) {
         self->has_released = true;
         change_entry(self, entry, MSK_START_RECALLED, (MskRecordTime){0}, NULL);
     }
+}
+
+/* Its evacuation has outlasted the attempts, and only the next one finds out how it has ended. */
+static bool
+has_left_unfollowed(const Pass *self, const MskStartEntry *entry)
+{
+    const MskStartHost *host = g_hash_table_lookup(self->hosts->by_uuid, entry->host_uuid);
+
+    return entry->state == MSK_START_RECALLED && host != NULL && host->course == MSK_COURSE_RETRY &&
+           host->record->has_open_moves && host->instances != NULL &&
+           msk_is_later(host->listed_at, entry->since) && find_instance(host, entry->uuid) == NULL;
 }
 
 /* ---- the job ----------------------------------------------------------------------------- */
@@ -315,6 +334,8 @@ run_pass(const MskJob *job, const MskStartHosts *hosts, GError **error)
             serve(&self, entry);
         } else if (entry->state == MSK_START_RELEASED) {
             recall(&self, entry);
+        } else if (has_left_unfollowed(&self, entry)) {
+            change_entry(&self, entry, MSK_START_RELEASED, (MskRecordTime){0}, NULL);
         }
     }
     if (self.changes->len > 0 &&
@@ -347,15 +368,17 @@ run_job(const MskJob *job)
 static bool
 may_need_recall(const MskHostOverview *overview, const MskStartEntry *entry)
 {
-    if (msk_age_us(entry->since, overview->now) > MSK_OPEN_MOVES_US) {
-        return false; /* the next attempt has come by itself, or the host is held */
-    }
+    /* Later the next attempt has come by itself, or the host is held. */
+    bool is_recent = msk_age_us(entry->since, overview->now) <= MSK_OPEN_MOVES_US;
+
     for (unsigned i = 0; i < overview->troubled->len; i++) {
         const MskHostRecord *host = g_ptr_array_index(overview->troubled, i);
 
-        if (host->state == MSK_HOST_EVACUATING && !host->attempts.is_claimed &&
-            g_str_equal(host->host->uuid, entry->host_uuid)) {
-            return true;
+        if (!host->attempts.is_claimed && g_str_equal(host->host->uuid, entry->host_uuid)) {
+            return msk_host_keeps_instances(host)
+                       ? !host->wish.is_cancelled &&
+                             !msk_host_is_being_powered_on(host, overview->now)
+                       : is_recent && host->state == MSK_HOST_EVACUATING;
         }
     }
     return false;

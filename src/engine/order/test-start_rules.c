@@ -24,6 +24,8 @@ enum {
     NO_RETRY = 1 << 12,
     JUST_SWITCHING = 1 << 13, /* its agents have started ten seconds ago */
     JUST_REACHED = 1 << 14,   /* its device answers again since then */
+    RETRY_DUE = 1 << 15,
+    OPEN_MOVES = 1 << 16,
 };
 
 typedef struct {
@@ -83,8 +85,12 @@ static const Case cases[] = {
     {"without a scheduler no other host is evacuated either", AWAITED, .flags = EVACUATING,
      .gate = "scheduler", .missing_s = 900},
     {"an attempt has failed", .course = MSK_COURSE_RETRY, .flags = EVACUATING | RETRY_AHEAD},
+    {"the next one is due", AWAITED, .flags = EVACUATING | RETRY_DUE, .missing_s = 900},
+    {"it is at a gate, while Nova goes on", AWAITED, .flags = EVACUATING | OPEN_MOVES | NO_ANSWER,
+     .gate = "fencing", .missing_s = 900},
     {"the last one has failed", HELD, .flags = EVACUATING | NO_RETRY},
     {"its evacuation has ended", HELD, .flags = DOWN},
+    {"instances wait for its boot", .course = MSK_COURSE_RETRY, .flags = DOWN, .gate = "boot"},
 };
 
 static MskRecordTime
@@ -128,9 +134,12 @@ course_of(const Case *row)
                   .unanswered_since = ago_if(flags & NO_ANSWER, row->missing_s),
                   .reached_at = ago_if(flags & JUST_REACHED, 10),
                   .switch_began_at = ago_if(flags & JUST_SWITCHING, 10)},
-        .attempts = {.is_claimed = !(flags & (SILENT | RETRY_AHEAD | NO_RETRY)),
-                     .n_failed = flags & (RETRY_AHEAD | NO_RETRY) ? 1 : 0,
-                     .next = flags & NO_RETRY ? MSK_NEVER_AGAIN : ago_if(flags & RETRY_AHEAD, -50)},
+        .attempts = {.is_claimed = !(flags & (SILENT | RETRY_AHEAD | RETRY_DUE | NO_RETRY)),
+                     .n_failed = flags & (RETRY_AHEAD | RETRY_DUE | NO_RETRY) ? 1 : 0,
+                     .next = flags & NO_RETRY ? MSK_NEVER_AGAIN
+                                              : ago_if(flags & (RETRY_AHEAD | RETRY_DUE),
+                                                       flags & RETRY_DUE ? 1 : -50)},
+        .has_open_moves = flags & OPEN_MOVES,
         .waits_for = gate,
         .wait_until = {row->opens_in_s != 0 ? NOW_US - AHEAD_US + MSK_SECONDS(row->opens_in_s) : 0},
     };

@@ -134,7 +134,7 @@ has_gone_on(Records *self, const MskFinding *finding)
         return host == NULL;
     }
     if (host->state == MSK_HOST_DOWN || host->wish.maintenance) {
-        return true;
+        return !msk_host_keeps_instances(host) || host->wait_until.wall_us > finding->since.wall_us;
     }
     if (!msk_host_state_is_failed(host->state)) {
         return msk_host_is_alive(host) && !host->has_open_moves;

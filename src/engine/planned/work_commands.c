@@ -11,8 +11,6 @@
 #include "engine/plan/room_survey.h"
 #include "engine/planned/room_work.h"
 #include "engine/planned/work_plan.h"
-#include "store/records/event_rows.h"
-#include "store/records/queued_requests.h"
 
 typedef struct {
     const MskOperator *who;
@@ -380,69 +378,9 @@ msk_cancel_work(const MskOperator *self, const MskWork *work, GError **error)
 
 /* ---- the options ------------------------------------------------------------------------- */
 
-static bool
-order_automatically(MskRecordChange *change, MskWorkKind kind)
-{
-    g_autoptr(MskWork) work = msk_work_new(kind, change->host->host, MSK_ENGINE_USER);
-
-    work->is_automatic = true;
-    if (msk_work_find(change->open_work, kind, work->host_uuid) != NULL) {
-        return false;
-    }
-    msk_work_store_new(change, work);
-    return true;
-}
-
 void
 msk_order_move_back(MskRecordChange *change)
 {
-    (void) order_automatically(change, MSK_WORK_MOVE_BACK); /* or an operator has done it */
-}
-
-/* An operator who has confirmed a host off may be working on it. */
-static bool
-is_due_for_power_on(const MskHostRecord *host)
-{
-    return host->state == MSK_HOST_DOWN && !host->wish.maintenance &&
-           msk_host_proof(host).kind != MSK_PROOF_CONFIRMED;
-}
-
-static bool
-store_power_on(MskRecordChange *change, G_GNUC_UNUSED void *data)
-{
-    return is_due_for_power_on(change->host) &&
-           !msk_is_later(change->power_on_at, change->host->evacuating_at) &&
-           order_automatically(change, MSK_WORK_POWER_ON);
-}
-
-/* What fails is tried again at the next check of the host. */
-void
-msk_order_power_on(const MskJob *job, const MskHostRecord *record)
-{
-    const MskRecoveryContext *context = job->context;
-    const MskRecordScope scope = {.host_uuid = record->host->uuid, .with_work = true};
-    MskHostSettings settings = msk_records_settings(context, record);
-    int64_t n_failures = 0;
-
-    /* Without a failure in the window, it was down long before the option was set. */
-    if (!settings.auto_power_on || !is_due_for_power_on(record) ||
-        msk_store_events_count(context->store, record->host->uuid, MSK_EVENT_HOST_EVACUATING,
-                               g_get_real_time() - settings.return_window_us, &n_failures,
-                               NULL) != MSK_STORE_DONE ||
-        n_failures == 0 || n_failures > settings.return_max_failures) {
-        return;
-    }
-    g_autofree char *queued = NULL;
-
-    /* The finding requests_queued tells the operator. */
-    if (msk_store_queued_requests(context->store, record, &queued, NULL) != MSK_STORE_DONE ||
-        queued != NULL) {
-        return;
-    }
-    g_autoptr(MskFencePlan) plan = msk_host_fence_plan(context, record->host, false, NULL);
-
-    if (plan != NULL && msk_records_change(context, &job->lease, &scope, store_power_on, NULL, NULL,
-                                           NULL) == MSK_STORE_DONE) {
-        context->wake(context->wake_data);
-    }
+    (void) msk_work_order_automatically(change,
+                                        MSK_WORK_MOVE_BACK); /* or an operator has done it */
 }

@@ -30,8 +30,5 @@ bool msk_order_work(const MskOperator *self, const MskWork *work, GError **error
 /** msk_cancel_work: its engine aborts what is under way, and then ends it. */
 bool msk_cancel_work(const MskOperator *self, const MskWork *work, GError **error);
 
-/** msk_order_power_on: for [host_failure] auto_power_on; it does nothing unless that is due. */
-void msk_order_power_on(const MskJob *job, const MskHostRecord *record);
-
 /** msk_order_move_back: for [host_failure] auto_move_back, in a change that has the work. */
 void msk_order_move_back(MskRecordChange *change);

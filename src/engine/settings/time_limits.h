@@ -68,6 +68,8 @@
 #define MSK_ORDER_UNHEARD_US MSK_SECONDS(20)
 /* The instances of a host that cannot be listed for this long are not waited for. */
 #define MSK_ORDER_FIRST_LIST_US MSK_SECONDS(30)
+/* No host boots this fast, so a power-on waits this long for the moves that the order defers. */
+#define MSK_ORDER_PATIENCE_US MSK_SECONDS(60)
 /* It takes this long to notice that an owner has stopped an instance for which others wait. */
 #define MSK_ORDER_LIST_AGE_US MSK_SECONDS(15)
 

@@ -38,7 +38,8 @@ static bool
 is_unfinished(const MskHostRecord *host)
 {
     return (msk_host_state_is_failed(host->state) && host->state != MSK_HOST_DOWN) ||
-           host->state == MSK_HOST_DEGRADED || host->has_open_moves;
+           host->state == MSK_HOST_DEGRADED || host->has_open_moves ||
+           msk_host_keeps_instances(host);
 }
 
 /* The receipt of a recovery that has ended must not be taken: its retry would fence the host. */

@@ -98,7 +98,8 @@ advise_instance(const MskHistoryBuilder *self, MskHistoryEntry *entry,
     if (entry->is_urgent) {
         return;
     }
-    if (is_unrecovered(host) || host->wish.maintenance) {
+    if (is_unrecovered(host) || host->wish.maintenance ||
+        (msk_host_keeps_instances(host) && !msk_instance_is_suspect(record))) {
         take_advice(self, entry, host, host->wish.maintenance);
     } else if (record->state == MSK_DOWN_STORAGE_FAILED) {
         entry->advice = "Repair the storage; the instances are then resumed or restarted";

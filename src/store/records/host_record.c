@@ -167,6 +167,27 @@ msk_host_record_awaits_boot(const MskHostRecord *self)
 }
 
 bool
+msk_host_keeps_instances(const MskHostRecord *self)
+{
+    return self->state == MSK_HOST_DOWN && g_strcmp0(self->waits_for, MSK_WAITS_FOR_BOOT) == 0;
+}
+
+bool
+msk_host_is_being_powered_on(const MskHostRecord *self, MskRecordTime now)
+{
+    return msk_host_keeps_instances(self) &&
+           self->wait_until.wall_us > msk_to_wall(now, self->ahead_us).wall_us;
+}
+
+void
+msk_host_record_keep_instances(MskHostRecord *self)
+{
+    msk_host_record_wait(self, MSK_WAITS_FOR_BOOT,
+                         "its boot: the instances that are left on it start there",
+                         (MskWallTime){0});
+}
+
+bool
 msk_host_is_serviced(const MskHostRecord *self)
 {
     return self->wish.maintenance && g_strcmp0(self->cause, MSK_CAUSE_SERVICED) == 0;

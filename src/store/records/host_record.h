@@ -229,6 +229,18 @@ void msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now);
 /** msk_host_record_awaits_boot: whether it was taken back, empty, and has not been heard since. */
 bool msk_host_record_awaits_boot(const MskHostRecord *self);
 
+/* MskHostRecord.waits_for of a host that is down with instances that are to start on it. */
+#define MSK_WAITS_FOR_BOOT "boot"
+
+/** msk_host_keeps_instances: whether it is down, and instances wait for its boot. */
+bool msk_host_keeps_instances(const MskHostRecord *self);
+
+/** msk_host_is_being_powered_on: whether that boot was ordered, and is not overdue. */
+bool msk_host_is_being_powered_on(const MskHostRecord *self, MskRecordTime now);
+
+/** msk_host_record_keep_instances: for a host that is down. */
+void msk_host_record_keep_instances(MskHostRecord *self);
+
 /* It is stored, and tells this maintenance from an operator's, so the wording must not change. */
 #define MSK_CAUSE_SERVICED "it was disabled in Nova and shut down, and no instance should run on it"
 

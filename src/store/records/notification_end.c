@@ -78,6 +78,7 @@ read_receipt(MskDb *db, const char *uuid, Receipt *self, GError **error)
     }
     self->is_hosts = msk_host_state_is_undecided(host->state) ||
                      host->state == MSK_HOST_EVACUATING || host->has_open_moves ||
+                     msk_host_keeps_instances(host) ||
                      (host->state == MSK_HOST_DEGRADED &&
                       (host->attempts.is_claimed || host->attempts.n_failed > 0));
     return MSK_STORE_DONE;

@@ -144,7 +144,7 @@ def test_what_nova_refuses_for_good_is_not_requested_again_and_holds_up_nothing(
         report = site.report()
         assert site.end(report)["status"] == "failed"
         check_rescued(nova, others)
-        assert nova.calls["evacuate"] == 3 + 2 * 3  # a notification in error is processed again
+        assert nova.calls["evacuate"] == 3 + 3
         for guest in refused:
             assert "vTPM" in site.moves(report)[guest]["message"]
             assert (nova.servers[guest].vm_state, nova.servers[guest].locked) == ("active", False)
