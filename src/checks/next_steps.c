@@ -184,7 +184,9 @@ say_of(GString *text, const GPtrArray *names, const char *predicate)
     g_string_append_printf(text, " %u instance%s %s: ", names->len, names->len == 1 ? "" : "s",
                            predicate);
     for (unsigned i = 0; i < MIN(names->len, MAX_NAMED); i++) {
-        g_string_append_printf(text, "%s%s", i > 0 ? ", " : "", (const char *) names->pdata[i]);
+        g_autofree char *name = msk_quoted(names->pdata[i]);
+
+        g_string_append_printf(text, "%s%s", i > 0 ? ", " : "", name);
     }
     if (names->len > MAX_NAMED) {
         g_string_append_printf(text, " and %u more", names->len - MAX_NAMED);
@@ -677,7 +679,7 @@ msk_next_steps_of_instance(const MskInstanceRecord *record, const MskHostRecord 
                            const char *name)
 {
     GPtrArray *steps = msk_next_steps_new();
-    g_autofree char *shown = msk_printable(name != NULL ? name : record->uuid);
+    g_autofree char *shown = msk_quoted(name != NULL ? name : record->uuid);
 
     if (record->state == MSK_AT_REST || record->attempts.is_claimed) {
         return steps;

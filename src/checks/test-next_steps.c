@@ -135,11 +135,11 @@ test_a_step_names_what_is_lost(void)
     g_autofree char *text = msk_next_step_text(g_ptr_array_index(held, 1));
     const MskNextStep *power_on = g_ptr_array_index(down, 0);
 
-    g_assert_true(g_str_has_suffix(text, "1 instance will lose the data on local disks: web 1. "
+    g_assert_true(g_str_has_suffix(text, "1 instance will lose the data on local disks: 'web 1'. "
                                          "Run: masakari-manage host confirm-off cmp1"));
     g_assert_true(power_on->is_dangerous);
     g_assert_nonnull(strstr(power_on->consequences, "Delete its queue."));
-    g_assert_nonnull(strstr(power_on->consequences, "left local disks on this host: web 1."));
+    g_assert_nonnull(strstr(power_on->consequences, "left local disks on this host: 'web 1'."));
     g_assert_true(((const MskNextStep *) g_ptr_array_index(held, 2))->keeps_disks);
 }
 

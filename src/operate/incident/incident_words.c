@@ -6,6 +6,7 @@
 #include "engine/host/liveness.h"
 #include "operate/incident/incident_private.h"
 #include "operate/views/down_now.h"
+#include "store/records/messages_fates.h"
 
 #define ISOLATED    "is isolated"
 #define UNANSWERING "stopped answering"
@@ -172,11 +173,8 @@ append_cause(GString *title, const MskIncidentView *self)
         g_string_append_printf(title, "%s %s", first->name, verb);
     } else if (self->instances->len == 1) {
         const MskIncidentHost *host = g_ptr_array_index(self->hosts, 0);
-        g_autofree char *plain =
-            msk_printable(msk_incident_instance_name(self->instances->pdata[0]));
-        /* An owner chooses the name, and it must not read as a part of the sentence. */
         g_autofree char *name =
-            strchr(plain, ' ') != NULL ? g_strconcat("'", plain, "'", NULL) : g_strdup(plain);
+            msk_name_for_summary(msk_incident_instance_name(self->instances->pdata[0]));
 
         g_string_append_printf(title, "%s %s on %s", name,
                                host->failure == MSK_FAILURE_HANG ? "hung" : "crashed", host->name);

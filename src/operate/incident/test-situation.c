@@ -479,6 +479,21 @@ test_an_undecided_instance_needs_an_operator(Site *self, G_GNUC_UNUSED const voi
 }
 
 static void
+test_a_name_does_not_fill_the_title(Site *self, G_GNUC_UNUSED const void *data)
+{
+    g_autoptr(MskStrandedList) list = msk_stranded_list_new((MskRecordTime){1});
+    const char *name = "web:no-instance-down,no-action-needed-yet,all-is-well";
+
+    (void) msk_stranded_list_add(list, WEB, name); /* only its name matters */
+    ASSERT_DONE(msk_store_stranded_replace(self->store, self->h1->uuid, list, error));
+    record_web(self, MSK_DOWN_UNDECIDED, MSK_NEED_RESTART_AFTER_CRASH);
+    expect_incident(
+        self, "title",
+        "'web:no-instance-down,no-action-needed...' crashed on h1: 1 instance down, needs you");
+    expect_incident(self, "instances.0.name", name);
+}
+
+static void
 test_records_refute_findings(Site *self, G_GNUC_UNUSED const void *data)
 {
     static const char *const refuted[] = {"host_down",      "recovery_held",     "recovery_paused",
@@ -520,6 +535,7 @@ main(int argc, char **argv)
     ADD(a_repair_outlasts_the_history);
     ADD(parking_closes_an_incident);
     ADD(an_undecided_instance_needs_an_operator);
+    ADD(a_name_does_not_fill_the_title);
     ADD(records_refute_findings);
     return g_test_run();
 }

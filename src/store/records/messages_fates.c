@@ -138,12 +138,18 @@ msk_fates_read_stranded(MskToldFates *self, MskDb *db, const MskHostRecord *host
     return true;
 }
 
+char *
+msk_name_for_summary(const char *name)
+{
+    g_autofree char *shortened = msk_db_shorten(name, MAX_NAME);
+
+    return msk_quoted(shortened);
+}
+
 static char *
 label_of(const MskToldFate *fate)
 {
-    g_autofree char *name = msk_db_shorten(fate->name != NULL ? fate->name : fate->uuid, MAX_NAME);
-
-    return msk_quoted(name);
+    return msk_name_for_summary(fate->name != NULL ? fate->name : fate->uuid);
 }
 
 void

@@ -49,3 +49,7 @@ void msk_fates_append_names(const MskToldFates *self, GString *text);
 /** msk_fates_put_in_names: Returns: (transfer full) @text with a name for the first mention of each
  * UUID. */
 char *msk_fates_put_in_names(const MskToldFates *self, const char *text);
+
+/** msk_name_for_summary: an instance's name, which its owner chooses, for the subject of a message.
+ *  @name: any bytes. Returns: (transfer full) shortened and quoted. */
+char *msk_name_for_summary(const char *name);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "base/text.h"
 #include "store/records/announced.h"
 #include "store/records/findings.h"
 #include "store/records/messages.h"
@@ -59,7 +60,7 @@ msk_message_body_new(const char *event, const char *level, const char *summary, 
         gunichar character = g_utf8_get_char(at);
 
         g_string_append_unichar(
-            line, g_unichar_iscntrl(character) || g_unichar_isspace(character) ? ' ' : character);
+            line, msk_is_unprintable(character) || g_unichar_isspace(character) ? ' ' : character);
     }
     json_t *message =
         json_pack("{s:s, s:s, s:s}", "event", event, "level", level, "summary", line->str);
