@@ -14,6 +14,13 @@ Json = dict[str, Any]
 
 SERVICE_TYPE = "instance-ha"
 POLL_INTERVAL_S = 1.0
+# Control characters, line separators, and what reverses the text after it.
+UNPRINTABLE = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
+
+
+def printable(text: str) -> str:
+    """One line for a terminal. Owners choose the names of their instances."""
+    return UNPRINTABLE.sub(" ", text)
 
 
 def root_of(endpoint: str) -> str:
@@ -59,7 +66,8 @@ class Api:
             raise CommandError(f"{self._root} does not exist: this API is Python Masakari, or"
                                " masakari-c 0.4.0 or earlier")
         if response.status_code not in (200, 202):
-            raise CommandError(f"{message_of(response)} (HTTP {response.status_code})")
+            message = "\n".join(map(printable, message_of(response).split("\n")))
+            raise CommandError(f"{message} (HTTP {response.status_code})")
         try:
             return dict(response.json())
         except ValueError:

@@ -9,7 +9,7 @@ from typing import Any
 
 from osc_lib.command import command
 
-from masakari_c_client.api import Api, Json, fill
+from masakari_c_client.api import Api, Json, fill, printable
 
 TEXT_WIDTH = 90
 
@@ -29,13 +29,13 @@ def flag(name: str, text: str) -> Option:
 
 
 def as_text(value: Any, separator: str = "\n") -> str:
-    """A value for a terminal. Tenants choose names, so control characters are replaced."""
+    """A value for a terminal."""
     if isinstance(value, list):
         return separator.join(as_text(one, ", ") for one in value if one is not None)
     if isinstance(value, dict):
         return separator.join(f"{key}: {as_text(one, ', ')}" for key, one in value.items()
                               if one not in (None, []))
-    return "" if value is None else re.sub(r"[\x00-\x1f\x7f-\x9f]", " ", str(value))
+    return "" if value is None else printable(str(value))
 
 
 def wrapped(*texts: str | None) -> list[str]:
@@ -44,8 +44,19 @@ def wrapped(*texts: str | None) -> list[str]:
             for line in textwrap.wrap(as_text(text), TEXT_WIDTH, break_on_hyphens=False)]
 
 
+def as_csv(value: Any) -> Any:
+    """A spreadsheet would run a text that begins like a formula, so that gets an apostrophe.
+    Lists and objects are printed by repr(), which escapes their texts."""
+    if not isinstance(value, str):
+        return value
+    text = printable(value)
+    return f"'{text}" if text.lstrip().startswith(("=", "+", "-", "@")) else text
+
+
 def cells(arguments: argparse.Namespace, values: list[Any]) -> list[Any]:
-    """A table gets text. The other formats get the values as the API has sent them."""
+    """A table and CSV get text. The other formats get the values as the API has sent them."""
+    if arguments.formatter == "csv":
+        return [as_csv(value) for value in values]
     if arguments.formatter != "table":
         return values
     return [value if isinstance(value, (int, float)) else as_text(value) for value in values]

@@ -63,6 +63,8 @@ def step_lines(steps: list[Json]) -> list[str]:
                          f" {step['when']} {step['consequences'] or ''}")
         if step["action"]:
             lines.append(f"  {command_line(step['action'])}")
+        elif step["line"]:
+            lines.append(f"  {step['line']}")
     return lines
 
 
@@ -94,7 +96,8 @@ class Incident(Show):
                          at(host["next"], host["next_at"])),
                 *step_lines([step for step in host["steps"] if step not in answer["steps"]])]
         rows["instances"] = [line for one in answer["instances"] for line in wrapped(
-            f"{one['name'] or one['uuid']}: {as_text([one['state'], one['text']], '; ')}")
+            f"{shlex.quote(one['name'] or one['uuid'])}:"
+            f" {as_text([one['state'], one['text']], '; ')}")
             + step_lines(one["steps"])]
         return rows
 

@@ -66,7 +66,7 @@ def fixture_site(client, request):
 @pytest.fixture(name="ha")
 def fixture_ha(site, commands):
     """ha(LINE) runs a command in this process, as starting the client takes seconds. It returns
-    the JSON, or with table=True the text."""
+    the JSON, or with table=True the text, which can also have a format of its own."""
     cloud = openstack.connect(**site.cloud, load_yaml_config=False, load_envvars=False)
     api = importlib.import_module("masakari_c_client.api").Api(cloud.session, cloud.config)
 
@@ -177,6 +177,15 @@ def test_lists_follow_pages_and_have_their_columns(site, ha, commands):
     assert ha("what-if --segment 'rack 1'")[0]["outcome"] == "stays"
     with pytest.raises(CommandError, match=r"no such\?.*HTTP 404"):
         ha("host show 'no such?'")
+
+
+def test_a_name_stays_text_in_a_table_and_in_csv(site, ha):
+    name = "=1+1\u202e\x1b[2J"
+    site.nova.boot("cmp1", name)
+    assert "| =1+1  [2J |" in ha("instance list -c name", table=True)
+    assert ha("instance list -c name -f csv", table=True).splitlines()[1] == "\"'=1+1  [2J\""
+    assert ha("instance list -c name -f value", table=True) == f"{name}\n"
+    assert ha("instance list")[0]["name"] == name
 
 
 @pytest.mark.full
