@@ -13,6 +13,7 @@ import { commandLine, details, evidenceList, form, input, name } from "./widgets
 const TYPING_MS = 700;
 const FOLLOW_MS = 1000;
 const CACHED_MS = 4000; // an answer of the API can be so much older than the page
+const PHONE = "(max-width: 720px)"; // as in console.css
 const FOR_OBSERVER = /^(segment|finding|monitor) |^host (add|remove)$/;
 
 /**
@@ -184,6 +185,10 @@ function showModal(element) {
     queueMicrotask(() => {
         if (element instanceof HTMLDialogElement && element.isConnected && !element.open) {
             element.showModal();
+            // On a phone, the focus on an input would scroll past the consequences.
+            if (matchMedia(PHONE).matches) {
+                element.querySelector("h2")?.focus();
+            }
         }
     });
 }
@@ -289,7 +294,8 @@ export function drawDialog() {
     return h("dialog", { key: "dialog", ref: showModal, onClose: closeDialog, "data-phase": phase,
                          onClickCapture: ignoreSecondClick, "aria-labelledby": "dialog-title" },
         form("", () => send(dialog),
-            h("h2", { id: "dialog-title" }, `${command.label}: `, name(subjectOf(action))),
+            h("h2", { id: "dialog-title", tabIndex: -1 }, `${command.label}: `,
+              name(subjectOf(action))),
             h("div", { key: "facts" }, phase !== "done" && phase !== "sending" &&
                 drawFacts(dialog)),
             h("div", { key: "answer", "aria-live": "polite" },

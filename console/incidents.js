@@ -72,23 +72,31 @@ export function drawSteps(steps, instanceName) {
 function drawOutlook({ next, next_at: at }) {
     const leftMs = at === null ? 0 : toMs(at) - nowMs();
 
-    return next !== null && h("p.outlook", null, next, at !== null && leftMs > 0 &&
+    return next !== null && h("p.outlook", { key: "outlook" }, next, at !== null && leftMs > 0 &&
         h("strong", null, ` In ${duration(leftMs)}, at `, time(at), "."));
 }
 
+/** @param {IncidentHost} host @param {NextStep[]} shared @returns {NextStep[]} its other steps */
+export function ownSteps(host, shared) {
+    return host.steps.filter(
+        (step) => !shared.some(({ label, line }) => label === step.label && line === step.line));
+}
+
 /**
+ * The steps come first, unless a power-off is due.
  * @param {IncidentHost} host
  * @param {NextStep[]} shared steps that the page shows elsewhere
  * @returns {Child}
  */
 export function drawIncidentHost(host, shared) {
     const technical = [host.details, ...host.evidence.map((one) => one.details)].filter(Boolean);
-    const steps = host.steps.filter(
-        (step) => !shared.some(({ label, line }) => label === step.label && line === step.line));
+    const steps = ownSteps(host, shared);
+    const isDue = host.prevention !== null || !steps.some(({ recommended }) => recommended);
 
     return [
-        drawOutlook(host),
+        isDue && drawOutlook(host),
         drawSteps(steps),
+        !isDue && drawOutlook(host),
         host.evidence.length > 0 && h("div", { key: "evidence" },
             h("h4", null, "What is known"), evidenceList(host.evidence)),
         technical.length > 0 &&

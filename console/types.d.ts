@@ -172,6 +172,7 @@ interface IncidentHost {
     text: string;
     next: string | null;
     next_at: Time | null;
+    prevention: string | null;
     details: string | null;
     sentences: string[];
     evidence: Evidence[];

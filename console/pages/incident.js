@@ -7,15 +7,16 @@ import { Feed, WorkFeed } from "../feed.js";
 import { instanceName } from "../forecast.js";
 import { count, duration, nowMs, toMs, words } from "../format.js";
 import {
-    drawIncidentHost, drawIncidentLink, drawSteps, incidentLook,
+    drawIncidentHost, drawIncidentLink, drawSteps, incidentLook, ownSteps,
 } from "../incidents.js";
 import { drawFinding } from "../remedies.js";
 import { drawWork } from "../timeline.js";
 import {
-    address, details, fed, hostLink, nothing, pill, section, table, time,
+    address, details, fed, hostLink, name, nothing, pill, section, table, time,
 } from "../widgets.js";
 
-const MAX_UNFOLDED = 3; // hosts
+const MAX_UNFOLDED = 3; // hosts, and instances with steps of their own
+const MAX_TASKS = 5;
 const MAX_ROWS = 30;
 const MAX_WORK = 5;
 
@@ -66,6 +67,55 @@ class IncidentFeed extends Feed {
     }
 }
 
+/**
+ * A host or an instance for which a step is recommended. Its card has the attribute data-task.
+ * @typedef {{key: string, subject: string, steps: NextStep[]}} Task
+ */
+
+/** @param {NextStep[]} steps */
+function recommended(steps) {
+    return steps.filter((step) => step.recommended);
+}
+
+/** @param {Incident} incident @returns {IncidentInstance[]} those that get a card of their own */
+function urgentInstances({ instances }) {
+    return instances.filter(({ steps }) => recommended(steps).length > 0).slice(0, MAX_UNFOLDED);
+}
+
+/** @param {Incident} incident @returns {Task[]} in the order of their cards */
+function tasksOf(incident) {
+    return [
+        ...incident.hosts.map((host) => ({ key: `host ${host.name}`, subject: host.name,
+                                           steps: recommended(ownSteps(host, incident.steps)) })),
+        ...urgentInstances(incident).map(({ uuid, name: known, steps }) => (
+            { key: `instance ${uuid}`, subject: known ?? uuid, steps: recommended(steps) })),
+    ].filter(({ steps }) => steps.length > 0);
+}
+
+/** @param {string} key of a task */
+function showTask(key) {
+    const card = document.querySelector(`[data-task="${CSS.escape(key)}"]`);
+
+    card?.querySelector(":scope > details:only-child")?.setAttribute("open", "");
+    card?.scrollIntoView();
+}
+
+/**
+ * Only the first card fits on a phone's screen, so the heading names the steps of all.
+ * @param {Incident} incident @returns {Child}
+ */
+function drawTasks(incident) {
+    const tasks = tasksOf(incident);
+    const nMore = tasks.length - MAX_TASKS;
+
+    return tasks.length + Math.min(recommended(incident.steps).length, 1) > 1 &&
+        h("ul.tasks", { key: "tasks" }, tasks.slice(0, MAX_TASKS).map(({ key, subject, steps }) =>
+            h("li", { key }, h("button", { type: "button", onClick: () => showTask(key) },
+                h("strong", null, name(subject)),
+                h("span", null, steps.map(({ label }) => label).join(" · "))))),
+          nMore > 0 && h("li.soft", { key: "more" }, `and ${nMore} more below`));
+}
+
 /** @param {Incident} incident @returns {Child} */
 function drawHeading(incident) {
     const { start, end, hosts } = incident;
@@ -78,25 +128,50 @@ function drawHeading(incident) {
           end === null ? `, ${duration(nowMs() - toMs(start))} ago. `
                        : `, and lasted ${duration(toMs(end) - toMs(start))}. `,
           h("a", { href: timeline }, "Timeline")),
-        incident.sentences.map((sentence) => h("p", null, sentence)),
+        drawTasks(incident),
         drawSteps(incident.steps));
 }
 
-/** @param {Incident} incident @returns {Child} */
-function drawHosts({ hosts, steps }) {
-    return hosts.map((host) => {
-        const content = [drawIncidentHost(host, steps), h("p.soft", { key: "link" },
-            "Host ", hostLink(host.name),
-            host.state === null ? " was removed." : `, state: ${words(host.state)}.`)];
-        const title = h("h2", null, host.text);
+/** @param {IncidentHost} host @param {NextStep[]} shared @param {boolean} isFolded */
+function drawHost(host, shared, isFolded) {
+    const key = `host ${host.name}`;
+    const title = h("h2", null, host.text);
+    const content = [drawIncidentHost(host, shared), h("p.soft", { key: "link" },
+        "Host ", hostLink(host.name),
+        host.state === null ? " was removed." : `, state: ${words(host.state)}.`)];
 
-        return h("article.card.incident-host", { key: `host ${host.name}` },
-                 hosts.length > MAX_UNFOLDED ? details(title, content) : [title, content]);
-    });
+    return h("article.card.incident-host", { key, "data-task": key },
+             isFolded ? details(title, content) : [title, content]);
 }
 
-/** @param {IncidentInstance} instance @returns {Child[]} */
-function instanceRow(instance) {
+/** @param {IncidentInstance} instance */
+function drawUrgentInstance(instance) {
+    const key = `instance ${instance.uuid}`;
+
+    return h("article.card.incident-instance", { key, "data-task": key },
+        h("h2", null, "Instance ", instanceName(instance), " is down."),
+        instance.text !== null && h("p.soft", null, instance.text),
+        drawSteps(instance.steps, instance.name));
+}
+
+/**
+ * What has a step comes first, and stays unfolded among many hosts.
+ * @param {Incident} incident @returns {Child[]}
+ */
+function drawCards(incident) {
+    const { hosts, steps } = incident;
+    const withSteps = hosts.filter((host) => recommended(ownSteps(host, steps)).length > 0);
+
+    return [
+        ...withSteps.map((host, i) => drawHost(host, steps, i >= MAX_UNFOLDED)),
+        ...urgentInstances(incident).map(drawUrgentInstance),
+        ...hosts.filter((host) => !withSteps.includes(host))
+            .map((host) => drawHost(host, steps, hosts.length > MAX_UNFOLDED)),
+    ];
+}
+
+/** @param {IncidentInstance} instance @param {boolean} hasCard @returns {Child[]} */
+function instanceRow(instance, hasCard) {
     const [tone, state] = INSTANCE_STATES[instance.state];
     const disk = DISKS[instance.disk];
 
@@ -109,12 +184,14 @@ function instanceRow(instance) {
             [", evacuated to ", hostLink(instance.target)]],
         [disk !== null && h("p.tone.failed", null, disk),
          instance.text !== null && h("p.soft", null, instance.text),
-         instance.steps.length > 0 && drawSteps(instance.steps, instance.name)],
+         !hasCard && instance.steps.length > 0 && drawSteps(instance.steps, instance.name)],
     ];
 }
 
 /** @param {Incident} incident @param {{rows: number}} limit @returns {Child} */
-function drawInstances({ instances }, limit) {
+function drawInstances(incident, limit) {
+    const { instances } = incident;
+    const urgent = urgentInstances(incident);
     const order = Object.keys(INSTANCE_STATES);
     const sorted = [...instances].sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state) ||
         Number(a.disk === "kept") - Number(b.disk === "kept"));
@@ -125,7 +202,7 @@ function drawInstances({ instances }, limit) {
 
     return sorted.length > 0 && section("Instances", null, h("div.card.instances", null,
         table(["Instance", "Now", "Failed on", ""],
-              sorted.slice(0, limit.rows).map(instanceRow)),
+              sorted.slice(0, limit.rows).map((one) => instanceRow(one, urgent.includes(one)))),
         sorted.length > limit.rows && h("button", { type: "button", onClick },
                                         `Show all ${count(sorted.length, "instance")}`)));
 }
@@ -136,9 +213,9 @@ function drawInstances({ instances }, limit) {
  */
 function workOf(all, incident) {
     return incident?.hosts
-        .flatMap(({ name, state }) => all.filter(({ host }) => host === name).slice(0, 1).filter(
+        .flatMap((one) => all.filter(({ host }) => host === one.name).slice(0, 1).filter(
             (work) => incident.state !== "closed" && (work.since ?? "") >= incident.start &&
-                (work.kind === "power_on" ? state !== "returning" && state !== "in_service"
+                (work.kind === "power_on" ? one.state !== "returning" && one.state !== "in_service"
                                           : work.state === "open" || work.state === "failed")))
         .slice(0, MAX_WORK) ?? [];
 }
@@ -154,10 +231,13 @@ export function openIncident(query) {
         const others = summary.incidents.filter(({ id }) => id !== incident.id);
 
         return [
-            drawHeading(incident),
-            h("div", { key: "work" }, fed(planned, (work) => work.map(
-                (one) => drawWork(one, MAX_ROWS)))),
-            drawHosts(incident),
+            h("div.incident-top", { key: "top" },
+                drawHeading(incident),
+                incident.sentences.length > 0 && h("div.card.sentences", { key: "sentences" },
+                    incident.sentences.map((sentence) => h("p", null, sentence))),
+                h("div", { key: "work" }, fed(planned, (work) => work.map(
+                    (one) => drawWork(one, MAX_ROWS)))),
+                h("div", { key: "cards" }, drawCards(incident))),
             drawInstances(incident, limit),
             incident.findings.length > 0 && details(
                 `${count(incident.findings.length, "finding")} that this incident explains`,

@@ -58,7 +58,7 @@ def test_a_host_dies_with_its_bmc(tab, cloud):
     cloud.lose("cmp1")
     tab.browser.look(390)
     follow_first_message(tab, cloud)
-    tab.wait_text(".incident", "needs you", "2 instances", "local disk")
+    tab.wait_text(".incident-top", "needs you", "2 instances", "local disk")
     tab.wait_text(".incident-host", "Make sure that the host is off", "Its BMC failed to answer")
     assert offered(tab) == ["Confirm off", "Start maintenance"] and tab.green() == []
     assert not [word for word in ("gate '", "fence_ipmilan") if word in tab.texts("main")[0]]

@@ -114,7 +114,10 @@ order_prepared(MskOperation *op, const MskOperator *who, const MskWork *work, GE
     }
     if (msk_operation_end_dry_run(op)) {
         op->work = msk_work_copy(work);
-        msk_operation_say(op, "This was a dry run; nothing was changed.");
+        /* The console shows the plan above the button that carries it out. */
+        if (g_strcmp0(op->actor.door, MSK_DOOR_CONSOLE) != 0) {
+            msk_operation_say(op, "This was a dry run; nothing was changed.");
+        }
         return true;
     }
     if (work->kind == MSK_WORK_MOVE_BACK && work->steps->len == 0) {

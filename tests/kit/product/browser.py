@@ -113,11 +113,11 @@ class Browser:
         self._do("actions", actions=[{"type": "key", "id": "keyboard", "actions": [
             {"type": kind, "value": key} for key in text for kind in ("keyDown", "keyUp")]}])
 
-    def look(self, width, dark=False, media=""):
+    def look(self, width, dark=False, media="", height=HEIGHT):
         """From now on the window is so wide, and the user prefers this colour scheme. `media` is
         "print" for paper."""
         self._do("goog/cdp/execute", cmd="Emulation.setDeviceMetricsOverride", params={
-            "width": width, "height": HEIGHT, "deviceScaleFactor": 1, "mobile": width < 600})
+            "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600})
         self._do("goog/cdp/execute", cmd="Emulation.setEmulatedMedia", params={
             "media": media, "features": [{"name": "prefers-color-scheme",
                                           "value": "dark" if dark else "light"}]})
