@@ -346,6 +346,29 @@ tell_bad_metadata(const GArray *verdicts, GPtrArray *findings)
 }
 
 static void
+tell_near_misses(const GArray *verdicts, GPtrArray *findings)
+{
+    g_auto(MskNames) names = {0};
+
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        const MskInstance *instance = g_array_index(verdicts, MskVerdict, i).instance;
+
+        if (instance->near_misses != NULL) {
+            g_autofree char *name = msk_quoted(name_of(instance));
+
+            msk_names_add(&names, "%s (%s)", name, instance->near_misses);
+        }
+    }
+    if (names.n > 0) {
+        msk_found(findings, MSK_AS(MSK_FOUND_METADATA_MISSPELLED),
+                  "ask the owners to set the right keys; letter case matters, and only a flavor's "
+                  "keys begin with '" MSK_FLAVOR_SCOPE "'",
+                  "%u %s metadata keys that seem to be misspelled, and are ignored: %s", names.n,
+                  names.n == 1 ? "instance has" : "instances have", msk_names_text(&names));
+    }
+}
+
+static void
 tell_local_disks(const MskCheckRun *self, const GArray *verdicts, GPtrArray *findings)
 {
     g_auto(MskNames) local = {0};
@@ -531,6 +554,7 @@ msk_check_forecast(MskCheck *self)
     msk_survey_apply_findings(survey, others);
     tell_protection(run, verdicts, self->findings);
     tell_bad_metadata(verdicts, self->findings);
+    tell_near_misses(verdicts, self->findings);
     if (run->site->has_inventory || msk_check_has(self, run->facts.hypervisors)) {
         tell_segments(&survey->cloud, verdicts, self->findings);
     }

@@ -20,6 +20,57 @@ msk_host_advice_remedy(const MskHostAdvice *self)
                                      : g_strdup(self->advice);
 }
 
+/* ---- the devices ------------------------------------------------------------------------- */
+
+/* Ceph's blocklist switches no power, and only that device has the key "accepted". */
+bool
+msk_has_power_device(const json_t *devices, bool must_be_verified)
+{
+    for (size_t i = 0; i < json_array_size(devices); i++) {
+        const json_t *device = json_array_get(devices, i);
+        const char *state = json_string_value(json_object_get(device, "state"));
+
+        if (json_object_get(device, "accepted") == NULL && g_strcmp0(state, "distrusted") != 0 &&
+            !(must_be_verified && g_strcmp0(state, "unverified") == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+msk_may_be_blocked(const MskHostRecord *status, const json_t *devices)
+{
+    for (size_t i = 0; i < json_array_size(devices); i++) {
+        if (json_is_true(json_object_get(json_array_get(devices, i), "accepted"))) {
+            return !msk_host_is_alive(status) && !status->storage.is_cause;
+        }
+    }
+    return false;
+}
+
+bool
+msk_has_means_to_fence(const MskHostRecord *status, const json_t *devices)
+{
+    return msk_has_power_device(devices, status->evidence.is_unreported ||
+                                             msk_host_has_old_guests(status)) ||
+           msk_may_be_blocked(status, devices);
+}
+
+static bool
+is_isolated_without_device(const MskHostRecord *status, const MskHostOverview *overview)
+{
+    if (overview->devices == NULL || !msk_waits_at(status, MSK_WAIT_ISOLATED)) {
+        return false;
+    }
+    const char *text = g_hash_table_lookup(overview->devices, status->host->uuid);
+    json_auto_t *devices = text != NULL ? json_loads(text, 0, NULL) : NULL;
+
+    return !msk_has_means_to_fence(status, devices);
+}
+
+/* ---- the advice -------------------------------------------------------------------------- */
+
 /* Its device works, so there is no reason to rely on an operator's word. */
 static MskHostAdvice
 advise_powered(const MskHostRecord *status)
@@ -90,8 +141,8 @@ advise_ended_attempt(const MskHostRecord *status)
         status->wish.is_cancelled
             ? "Instances that were not on their way stay down until it "
               "has booted. To have them evacuated instead, run"
-            : "If room is lacking, 'masakari-status incidents' says how to make it. Otherwise "
-              "repair the fault that ended the last attempt. To try again at once, run",
+            : "'masakari-status incidents' says what each instance needs. A retry helps only when "
+              "the cause is gone; then run",
         msk_remedy(MSK_DO_RETRY, status->host->name), true};
 }
 
@@ -255,6 +306,15 @@ msk_host_advise(const MskHostRecord *status, const MskHostOverview *overview)
     }
     advice.instances_wait =
         advice.instances_wait || (wait.kind == MSK_WAIT_BOOT && wait.needs_operator);
+    if (advice.remedy.kind == MSK_DO_FENCE && is_isolated_without_device(status, overview)) {
+        msk_remedy_clear(&advice.remedy);
+        return (MskHostAdvice){
+            advice.waits_for,
+            "Its instances are probably working, so repair the host's management network. The "
+            "engine has no usable fence device for it: to have it evacuated, switch it off by hand",
+            {0},
+            true};
+    }
     /* The plain command would also end the pauses of other segments. */
     if (advice.remedy.kind == MSK_DO_RESUME) {
         msk_remedy_set(&advice.remedy, MSK_DO_RESUME, pause != NULL ? pause->segment : NULL);

@@ -9,6 +9,8 @@
 #include "store/records/host_states.h"
 #include "store/records/pauses.h"
 
+#include <jansson.h>
+
 #define MSK_END_OLD_GUESTS                                                                         \
     "End the old copies of its evacuated instances with 'virsh destroy' on the host, or reboot "   \
     "it. "                                                                                         \
@@ -27,6 +29,12 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHostAdvice, msk_host_advice_clear)
 
 /** msk_host_advice_remedy: Returns: (transfer full) (nullable) advice and command in one line. */
 char *msk_host_advice_remedy(const MskHostAdvice *self);
+
+/* @devices: (nullable) as msk_host_devices_json() has made it. */
+bool msk_has_power_device(const json_t *devices, bool must_be_verified);
+bool msk_may_be_blocked(const MskHostRecord *status, const json_t *devices);
+/** msk_has_means_to_fence: whether `host fence` would find a device, or Ceph's blocklist. */
+bool msk_has_means_to_fence(const MskHostRecord *status, const json_t *devices);
 
 /** msk_host_storage_text: Returns: (transfer full) (nullable) that the host lacks a storage or is
  * on Ceph's blocklist, and why that stays so. */

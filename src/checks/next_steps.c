@@ -2,6 +2,7 @@
 #include "checks/next_steps.h"
 
 #include "base/text.h"
+#include "checks/results.h"
 #include "engine/host/liveness.h"
 #include "engine/plan/room_survey.h"
 #include "engine/planned/work_commands.h"
@@ -71,31 +72,16 @@ msk_next_step_text(const MskNextStep *self)
 
 /* ---- whether a command would accept it --------------------------------------------------- */
 
-/* Ceph's blocklist switches no power, and only that device has the key "accepted". */
 static bool
 has_device(const MskStepFacts *facts, bool must_be_verified)
 {
-    for (size_t i = 0; i < json_array_size(facts->devices); i++) {
-        const json_t *device = json_array_get(facts->devices, i);
-        const char *state = json_string_value(json_object_get(device, "state"));
-
-        if (json_object_get(device, "accepted") == NULL && g_strcmp0(state, "distrusted") != 0 &&
-            !(must_be_verified && g_strcmp0(state, "unverified") == 0)) {
-            return true;
-        }
-    }
-    return false;
+    return msk_has_power_device(facts->devices, must_be_verified);
 }
 
 static bool
 may_block(const MskStepFacts *facts)
 {
-    for (size_t i = 0; i < json_array_size(facts->devices); i++) {
-        if (json_is_true(json_object_get(json_array_get(facts->devices, i), "accepted"))) {
-            return !msk_host_is_alive(facts->host) && !facts->host->storage.is_cause;
-        }
-    }
-    return false;
+    return msk_may_be_blocked(facts->host, facts->devices);
 }
 
 static bool
@@ -126,9 +112,7 @@ is_accepted(const MskStepFacts *facts, MskRemedyKind kind)
     case MSK_DO_CONFIRM_OFF:
         return msk_check_confirmable(host, NULL);
     case MSK_DO_FENCE:
-        return msk_check_fenceable(host, NULL) &&
-               (has_device(facts, host->evidence.is_unreported || msk_host_has_old_guests(host)) ||
-                may_block(facts));
+        return msk_check_fenceable(host, NULL) && msk_has_means_to_fence(host, facts->devices);
     case MSK_DO_RELEASE:
         return msk_check_release(host, NULL);
     case MSK_DO_RETRY:
@@ -174,31 +158,36 @@ has_any(const GPtrArray *names)
     return names != NULL && names->len > 0;
 }
 
-/* Appends " 2 instances PREDICATE: web, db.", unless there is none. */
+/* Appends " 2 instances PREDICATE: web, db.", unless there is none. @names: (nullable) */
+static void
+say_of_up_to(GString *text, const GPtrArray *names, unsigned most, const char *predicate)
+{
+    g_auto(MskNames) list = {.most = most};
+
+    for (unsigned i = 0; names != NULL && i < names->len; i++) {
+        msk_names_add_name(&list, names->pdata[i]);
+    }
+    if (list.n > 0) {
+        g_string_append_printf(text, " %u instance%s %s: %s.", list.n, list.n == 1 ? "" : "s",
+                               predicate, msk_names_text(&list));
+    }
+}
+
 static void
 say_of(GString *text, const GPtrArray *names, const char *predicate)
 {
-    if (names == NULL || names->len == 0) {
-        return;
-    }
-    g_string_append_printf(text, " %u instance%s %s: ", names->len, names->len == 1 ? "" : "s",
-                           predicate);
-    for (unsigned i = 0; i < MIN(names->len, MAX_NAMED); i++) {
-        g_autofree char *name = msk_quoted(names->pdata[i]);
-
-        g_string_append_printf(text, "%s%s", i > 0 ? ", " : "", name);
-    }
-    if (names->len > MAX_NAMED) {
-        g_string_append_printf(text, " and %u more", names->len - MAX_NAMED);
-    }
-    g_string_append_c(text, '.');
+    say_of_up_to(text, names, MAX_NAMED, predicate);
 }
 
 static void
 say_losses(GString *text, const MskStepFacts *facts)
 {
-    say_of(text, facts->losing_disks, "will lose the data on local disks");
-    say_of(text, facts->without_room, "will stay down, as no other host has room");
+    if (facts->instances == NULL) {
+        g_string_append(text, " " MSK_DISKS_NOT_LISTED);
+    }
+    say_of_up_to(text, facts->losing_disks, MSK_MAX_NAMED_DISKS,
+                 "will lose the data on local disks");
+    say_of(text, facts->without_room, "will stay down, for lack of a suitable host");
 }
 
 static void
@@ -223,7 +212,9 @@ say_consequences(GString *text, const MskStepFacts *facts, MskRemedyKind kind)
                         "blocklist, and evacuates the instances that have all their disks there.",
                         name);
         say_of(text, facts->instances, "will lose all access to Ceph, if still running");
-        say_of(text, facts->without_room, "will stay down, as no other host has room");
+        say_of_up_to(text, facts->losing_disks, MSK_MAX_NAMED_DISKS,
+                     "will lose the data on local disks after a power-off");
+        say_of(text, facts->without_room, "will stay down, for lack of a suitable host");
         return true;
     }
     switch (kind) {
@@ -253,7 +244,8 @@ say_consequences(GString *text, const MskStepFacts *facts, MskRemedyKind kind)
         return true;
     case MSK_DO_RETRY:
         g_string_printf(text, "The engine tries at once to evacuate what is left on %s.", name);
-        say_of(text, facts->losing_disks, "will lose the data on local disks");
+        say_of_up_to(text, facts->losing_disks, MSK_MAX_NAMED_DISKS,
+                     "will lose the data on local disks");
         return has_any(facts->losing_disks);
     case MSK_DO_CANCEL:
         g_string_printf(text, "The engine stops evacuating %s.", name);
@@ -335,7 +327,7 @@ msk_next_steps_add_room(GPtrArray *steps, const MskStepFacts *facts,
     }
 }
 
-/* Returns: whether the engine then tries again by itself. */
+/* Returns: whether there is such a step, after which the engine tries again by itself. */
 static bool
 offer_room(GPtrArray *steps, const MskStepFacts *facts)
 {
@@ -355,11 +347,6 @@ offer_room(GPtrArray *steps, const MskStepFacts *facts)
     if (facts->first_for_room != NULL && is_accepted(facts, MSK_DO_MAKE_ROOM)) {
         add_proposal(steps, RECOMMENDED, facts->first_for_room);
         return true;
-    }
-    if (has_any(facts->without_room)) {
-        add_work_by_hand(steps, "Make room",
-                         "Enable a spare host, or shelve, delete or migrate instances that matter "
-                         "less. In Nova, a stopped instance keeps its room.");
     }
     return false;
 }
@@ -439,7 +426,15 @@ offer_for_spared_host(const Offer *self)
         offer(self, RECOMMENDED, MSK_DO_BEGIN_MAINTENANCE,
               "If that takes longer, and the host must keep its power.");
     }
-    if (!can_switch_off(self->facts) && !may_block(self->facts)) {
+    if (self->wait.kind == MSK_WAIT_ISOLATED &&
+        !msk_has_means_to_fence(self->host, self->facts->devices)) {
+        add_work_by_hand(
+            self->steps, "Switch the host off",
+            "Only if its instances do not answer, or cannot wait for the repair. The "
+            "engine has no usable fence device for it, so do that by hand, and confirm it "
+            "when the incident asks you to.")
+            ->is_recommended = false;
+    } else if (!can_switch_off(self->facts) && !may_block(self->facts)) {
         offer(self, ALTERNATIVE, MSK_DO_FENCE,
               "This works only when its fence device answers again.");
     } else if (self->wait.kind == MSK_WAIT_ISOLATED) {
@@ -525,31 +520,107 @@ offer_release(const Offer *self)
     }
 }
 
+/* One step for each instance, because the commands have its UUID. */
+static void
+offer_manual_commands(const Offer *self)
+{
+    const GArray *left = self->facts->left;
+
+    for (unsigned i = 0, n = 0; left != NULL && i < left->len && n < MAX_NAMED; i++) {
+        const MskLeftInstance *one = &g_array_index(left, MskLeftInstance, i);
+        char *commands = NULL;
+
+        if (msk_left_need(one) == MSK_NEEDS_COMMANDS) {
+            g_autofree char *how = msk_left_commands(one, &commands);
+            MskNextStep *step = add_work_by_hand(self->steps, "Recover it by hand", how);
+
+            /* From microversion 2.95 on, an evacuation leaves it off. */
+            step->consequences = g_strdup("Start it if Nova shows it as stopped afterwards.");
+            step->remedy.line = commands;
+            n++;
+        }
+    }
+}
+
+/* Returns: whether an instance has that need. @label: (static) */
+static bool
+offer_for_need(const Offer *self, MskLeftNeed need, const char *label, const char *how)
+{
+    g_autofree char *causes = msk_left_causes(self->facts->left, need);
+    g_autofree char *text = causes != NULL ? g_strjoin(" ", causes, how, NULL) : NULL;
+
+    if (text != NULL) {
+        add_work_by_hand(self->steps, label, text);
+    }
+    return text != NULL;
+}
+
+/* An attempt can also fail for the whole host, as when a hook does. */
+static void
+offer_repair_of_attempt(const Offer *self)
+{
+    if (self->host->failure != NULL) {
+        add_work_by_hand(self->steps, "Repair the cause", self->host->failure);
+    }
+}
+
+/* A retry is offered only if it can bring an instance back, and is recommended only after work
+ * that the engine cannot notice. */
 static void
 offer_for_left_instances(const Offer *self)
 {
-    bool is_missing = !msk_host_is_alive(self->host);
+    const GArray *left = self->facts->left;
+    bool has_proposal = offer_room(self->steps, self->facts);
 
-    if (self->host->wish.is_cancelled) {
-        if (is_missing) {
-            offer_start(self);
-        }
-        offer(self, RECOMMENDED, MSK_DO_RETURN, "When you trust the host again.");
-        offer(self, ALTERNATIVE, MSK_DO_RETRY, "To continue the recovery that was cancelled.");
-        return;
+    if (offer_for_need(self, MSK_NEEDS_PROOF, "Make sure that the host is off",
+                       "Look at the machine, pull its plugs, or switch its outlets off.")) {
+        offer(self, RECOMMENDED, MSK_DO_CONFIRM_OFF,
+              "Only when you know that the host has no power.");
     }
-    bool is_retried = offer_room(self->steps, self->facts);
+    bool lacks_room =
+        !has_proposal &&
+        offer_for_need(self, MSK_NEEDS_ROOM, "Make room",
+                       "Enable a spare host, or shelve, delete or migrate instances that matter "
+                       "less. In Nova, a stopped instance keeps its room.");
 
-    offer(self, is_retried ? ALTERNATIVE : RECOMMENDED, MSK_DO_RETRY,
-          is_retried || has_any(self->facts->without_room)
-              ? "When there is room."
-              : "When the fault that ended the last attempt is repaired; the incident names it for "
-                "each instance.");
-    if (is_missing) {
-        offer(self, ALTERNATIVE, MSK_DO_CANCEL,
-              "If the host works again, and its instances are to start there. The next step is "
-              "then to power it on.");
+    (void) offer_for_need(self, MSK_NEEDS_HOST, "Provide a host", /* it needs no retry */
+                          "The engine then goes on by itself within a minute.");
+    offer_manual_commands(self);
+    bool has_fault = offer_for_need(self, MSK_NEEDS_REPAIR, "Repair the cause", NULL);
+    bool is_unexplained = left == NULL || left->len == 0 || msk_left_any(left, MSK_NEEDS_ATTEMPT);
+    g_autofree char *ties = msk_left_causes(left, MSK_NEEDS_OWN_HOST);
+
+    if (self->steps->len == 0 && is_unexplained) {
+        offer_repair_of_attempt(self);
+        has_fault = true;
     }
+    if (has_fault) {
+        offer(self, RECOMMENDED, MSK_DO_RETRY, "When the cause is repaired.");
+    } else if (has_proposal || lacks_room) {
+        offer(self, lacks_room ? RECOMMENDED : ALTERNATIVE, MSK_DO_RETRY, "When there is room.");
+    } else if (msk_left_any(left, MSK_NEEDS_NOTHING) || is_unexplained) {
+        offer(self, self->steps->len == 0 ? RECOMMENDED : ALTERNATIVE, MSK_DO_RETRY,
+              "For the instances that nothing holds back any more.");
+    }
+    if (!msk_host_is_alive(self->host)) {
+        g_autofree char *when = g_strconcat(
+            ties != NULL ? ties : "", ties != NULL ? " " : "",
+            "If the host works again, and its instances are to start there. The next step is "
+            "then to power it on.",
+            NULL);
+
+        offer(self, self->steps->len == 0 ? RECOMMENDED : ALTERNATIVE, MSK_DO_CANCEL, when);
+    }
+}
+
+static void
+offer_after_cancellation(const Offer *self)
+{
+    if (!msk_host_is_alive(self->host)) {
+        offer_start(self);
+    }
+    offer(self, RECOMMENDED, MSK_DO_RETURN, "When you trust the host again.");
+    offer(self, ALTERNATIVE, MSK_DO_RETRY, "To continue the recovery that was cancelled.");
 }
 
 static void
@@ -628,8 +699,9 @@ msk_next_steps(const MskStepFacts *facts)
     } else if (msk_host_record_shown_state(host) == MSK_HOST_IN_SERVICE &&
                msk_host_is_alive(host) && msk_host_lacks_storage(host) && kind != MSK_DO_RETURN) {
         offer_for_lost_storage(&self);
-    } else if (kind == MSK_DO_FENCE && (self.wait.kind == MSK_WAIT_ISOLATED ||
-                                        self.wait.prevention == MSK_DO_BEGIN_MAINTENANCE)) {
+    } else if ((kind == MSK_DO_NOTHING && self.wait.kind == MSK_WAIT_ISOLATED) ||
+               (kind == MSK_DO_FENCE && (self.wait.kind == MSK_WAIT_ISOLATED ||
+                                         self.wait.prevention == MSK_DO_BEGIN_MAINTENANCE))) {
         offer_for_spared_host(&self);
     } else if (kind == MSK_DO_CONFIRM_OFF || kind == MSK_DO_FENCE) {
         offer_proof(&self);
@@ -641,6 +713,8 @@ msk_next_steps(const MskStepFacts *facts)
                   ? "Only when the network works again. This host was lost together with others, "
                     "so it may be healthy."
                   : "When the work for which the recovery was paused is done.");
+    } else if (kind == MSK_DO_RETRY && host->wish.is_cancelled) {
+        offer_after_cancellation(&self);
     } else if (kind == MSK_DO_RETRY) {
         offer_for_left_instances(&self);
     } else if (kind == MSK_DO_RETURN) {

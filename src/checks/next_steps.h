@@ -8,12 +8,17 @@
  */
 
 #include "checks/host_advice.h"
+#include "checks/left_behind.h"
 #include "store/records/stranded.h"
 
 #include <jansson.h>
 
+#define MSK_MAX_NAMED_DISKS 50u /* before a command that loses them */
+#define MSK_DISKS_NOT_LISTED                                                                       \
+    "Its instances are not listed yet. Any that have a disk on the host itself lose that disk."
+
 typedef struct {
-    MskRemedy remedy;    /* MSK_DO_NOTHING: work by hand */
+    MskRemedy remedy;    /* MSK_DO_NOTHING: work by hand, which can have a line too */
     const char *label;   /* (static) "Confirm off" */
     char *when;          /* sentences: when to do it, or how */
     char *consequences;  /* (nullable) sentences */
@@ -40,6 +45,7 @@ typedef struct {
         *rebuilt; /* (nullable) evacuated ones whose local disks are still on the host */
     const MskListedInstance *first_for_room; /* (nullable) the first that has a proposal */
     bool is_power_off_refused;               /* by a device that still says "on" */
+    const GArray *left; /* (nullable) (element-type MskLeftInstance) one for each of @instances */
 } MskStepFacts;
 
 /** msk_next_steps_new: Returns: (transfer full) an empty list that owns its steps. */

@@ -120,6 +120,8 @@ static const MskFindingType types[MSK_N_FINDING_KINDS] = {
                                      NEVER},
     [MSK_FOUND_NO_ROOM] = {"no_room", WARNING, "room", MSK_LAPSE_NONE, 1},
     [MSK_FOUND_METADATA_INVALID] = {"metadata_invalid", WARNING, "metadata", MSK_LAPSE_NONE, 0},
+    [MSK_FOUND_METADATA_MISSPELLED] = {"metadata_misspelled", WARNING, "metadata", MSK_LAPSE_NONE,
+                                       NEVER},
     [MSK_FOUND_LOCAL_DISKS] = {"local_disks", WARNING, "disks", MSK_LAPSE_NONE, NEVER},
     [MSK_FOUND_LIBVIRT_UNREACHABLE] = {"libvirt_unreachable", PROBLEM, "libvirt", MSK_LAPSE_NONE,
                                        NEVER},
@@ -312,7 +314,9 @@ msk_names_add(MskNames *self, const char *format, ...)
     if (self->text == NULL) {
         self->text = g_string_new(NULL);
     }
-    if (self->n++ < MAX_NAMES) {
+    unsigned most = self->most != 0 ? self->most : MAX_NAMES;
+
+    if (self->n++ < most) {
         g_string_append(self->text, self->n > 1 ? ", " : "");
         va_start(args, format);
         g_string_append_vprintf(self->text, format, args);
@@ -320,7 +324,7 @@ msk_names_add(MskNames *self, const char *format, ...)
         self->names_length = self->text->len;
     } else {
         g_string_truncate(self->text, self->names_length);
-        g_string_append_printf(self->text, " and %u more", self->n - MAX_NAMES);
+        g_string_append_printf(self->text, " and %u more", self->n - most);
     }
 }
 

@@ -118,6 +118,7 @@ typedef enum {
     MSK_FOUND_PROTECTION_LAPSED,
     MSK_FOUND_NO_ROOM,
     MSK_FOUND_METADATA_INVALID,
+    MSK_FOUND_METADATA_MISSPELLED,
     MSK_FOUND_LOCAL_DISKS,
 
     /* Plain KVM hosts */
@@ -219,6 +220,7 @@ typedef struct {
     GString *text;
     size_t names_length; /* of the text without its " and 12 more" */
     unsigned n;
+    unsigned most; /* that are named; 0: a few */
 } MskNames;
 
 /** msk_names_add_name: quotes it, so that a user's text cannot pass for the check's. */

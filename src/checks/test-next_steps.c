@@ -4,6 +4,8 @@
 
 #include "checks/next_steps.h"
 
+#include "engine/core/move_messages.h"
+
 #include <string.h>
 
 enum {
@@ -20,10 +22,12 @@ enum {
     BLOCKLIST = 1 << 10,
     UNACCEPTED = 1 << 11,
     ISOLATED = 1 << 12,
+    FITS = 1 << 13,
 };
 
+/* @cause: (nullable) why the last attempt has left its instance behind. */
 static GPtrArray *
-steps_of(MskHostState state, const char *gate, unsigned flags)
+steps_after(MskHostState state, const char *gate, unsigned flags, const char *cause)
 {
     char name[] = "cmp1";
     char web[] = "web\n1";
@@ -40,6 +44,7 @@ steps_of(MskHostState state, const char *gate, unsigned flags)
                             .notification_uuid = name,
                             .waits_for = waits_for,
                             .wait_reason = waits_for};
+    g_autoptr(GArray) left = g_array_new(FALSE, FALSE, sizeof(MskLeftInstance));
     const MskHostOverview overview = {
         .now = now, .pauses = none, .work = none, .of_observer = flags & OBSERVER};
 
@@ -58,12 +63,34 @@ steps_of(MskHostState state, const char *gate, unsigned flags)
         record.evidence.proof_kind = record.evidence.proof_source = confirmed;
         record.evidence.proof_at = now;
     }
-    if (flags & NO_ROOM) {
+    g_array_append_vals(left, &(MskLeftInstance){web, cause, flags & FITS}, 1);
+    if (cause != NULL) {
         record.attempts = (MskAttempts){.n_failed = 1, .next = now};
     }
     return msk_next_steps(&(MskStepFacts){&record, &overview, devices, flags & SILENT_DEVICE, names,
                                           names, (flags & NO_ROOM) ? names : NULL, names,
-                                          "Delete its queue.", names, NULL, false});
+                                          "Delete its queue.", names, NULL, false, left});
+}
+
+static GPtrArray *
+steps_of(MskHostState state, const char *gate, unsigned flags)
+{
+    return steps_after(state, gate, flags,
+                       (flags & NO_ROOM) ? msk_reason_type(MSK_REASON_NO_ROOM)->text : NULL);
+}
+
+/* Alternatives are in brackets. */
+static char *
+labels_of(const GPtrArray *steps)
+{
+    GString *labels = g_string_new(NULL);
+
+    for (unsigned k = 0; k < steps->len; k++) {
+        const MskNextStep *step = g_ptr_array_index(steps, k);
+
+        g_string_append_printf(labels, step->is_recommended ? "%s;" : "[%s]", step->label);
+    }
+    return g_string_free(labels, FALSE);
 }
 
 static void
@@ -73,7 +100,7 @@ test_each_state_has_its_steps(void)
         MskHostState state;
         unsigned flags;
         const char *gate;
-        const char *labels; /* alternatives in brackets */
+        const char *labels;
     } cases[] = {
         {MSK_HOST_FENCING, 0, "fencing",
          "Make sure that the host is off;Confirm off;[Start maintenance]"},
@@ -92,7 +119,7 @@ test_each_state_has_its_steps(void)
         {MSK_HOST_SUSPECT, NO_DEVICE | BLOCKLIST, "isolated",
          "Repair the management network;Fence;"},
         {MSK_HOST_SUSPECT, NO_DEVICE | BLOCKLIST | UNACCEPTED, "isolated",
-         "Repair the management network;"},
+         "Repair the management network;[Switch the host off]"},
         {MSK_HOST_SUSPECT, HAS_POWER, "gain",
          "Check the host and its network;[Fence][Start maintenance]"},
         {MSK_HOST_SUSPECT, 0, "storm", "Check the network;[Pause recovery][Release]"},
@@ -115,15 +142,52 @@ test_each_state_has_its_steps(void)
 
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
         g_autoptr(GPtrArray) steps = steps_of(cases[i].state, cases[i].gate, cases[i].flags);
-        g_autoptr(GString) labels = g_string_new(NULL);
+        g_autofree char *labels = labels_of(steps);
 
-        for (unsigned k = 0; k < steps->len; k++) {
-            const MskNextStep *step = g_ptr_array_index(steps, k);
-
-            g_string_append_printf(labels, step->is_recommended ? "%s;" : "[%s]", step->label);
-        }
         g_test_message("case %zu", i);
-        g_assert_cmpstr(labels->str, ==, cases[i].labels);
+        g_assert_cmpstr(labels, ==, cases[i].labels);
+    }
+}
+
+static void
+test_only_steps_that_can_work(void)
+{
+    static const struct {
+        MskReason reason;
+        unsigned flags;
+        const char *message; /* of the move, without a reason */
+        const char *labels;
+        const char *words; /* of the first step */
+    } cases[] = {
+        {MSK_REASON_NONE, 0, "Failed to evacuate the instance: No valid host was found. ",
+         "Repair the cause;Retry now;[Cancel recovery]",
+         "Instance 'web 1': Failed to evacuate the instance: No valid host was found."},
+        {MSK_REASON_ANTI_AFFINITY, NO_ROOM, NULL, "Provide a host;[Cancel recovery]",
+         "anti-affinity group. Add a host, so that"},
+        {MSK_REASON_ANTI_AFFINITY, FITS, NULL, "Retry now;[Cancel recovery]", "nothing holds"},
+        {MSK_REASON_ZONE, NO_ROOM, NULL, "Provide a host;[Cancel recovery]", "host to the zone"},
+        {MSK_REASON_NO_HOST, NO_ROOM, NULL, "Provide a host;[Cancel recovery]", "enable a host"},
+        {MSK_REASON_AFFINITY, 0, NULL, "Cancel recovery;", "ties it to the failed host. If the"},
+        {MSK_REASON_NOT_CUT_OFF, FITS, NULL,
+         "Make sure that the host is off;Confirm off;[Cancel recovery]", "cut off from Ceph"},
+        {MSK_REASON_NONE, FITS, MSK_DIED_MIGRATING ". Look, and evacuate it: openstack a; b",
+         "Recover it by hand;[Cancel recovery]", "afterwards. Run: openstack a; b"},
+        {MSK_REASON_NONE, 0, "Nova says: " MSK_DIED_MIGRATING ": rm -r",
+         "Repair the cause;Retry now;[Cancel recovery]", "Nova says"},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        g_autofree char *held =
+            g_strconcat(MSK_LEFT_UNTOUCHED, msk_reason_type(cases[i].reason)->text, NULL);
+        g_autoptr(GPtrArray) steps =
+            steps_after(MSK_HOST_EVACUATING, NULL, cases[i].flags,
+                        cases[i].message != NULL ? cases[i].message : held);
+        g_autofree char *labels = labels_of(steps);
+        g_autofree char *text = msk_next_step_text(g_ptr_array_index(steps, 0));
+
+        g_test_message("%s", text);
+        g_assert_cmpstr(labels, ==, cases[i].labels);
+        g_assert_nonnull(strstr(text, cases[i].words));
     }
 }
 
@@ -149,5 +213,6 @@ main(int argc, char **argv)
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/next_steps/each_state_has_its_steps", test_each_state_has_its_steps);
     g_test_add_func("/next_steps/a_step_names_what_is_lost", test_a_step_names_what_is_lost);
+    g_test_add_func("/next_steps/only_steps_that_can_work", test_only_steps_that_can_work);
     return g_test_run();
 }

@@ -91,6 +91,7 @@ static const char *const titles[MSK_N_FINDING_KINDS] = {
     [MSK_FOUND_PROTECTION_LAPSED] = "Other findings break the protection",
     [MSK_FOUND_NO_ROOM] = "There is no room for a failure",
     [MSK_FOUND_METADATA_INVALID] = "Instances have invalid metadata",
+    [MSK_FOUND_METADATA_MISSPELLED] = "Instances have misspelled metadata",
     [MSK_FOUND_LOCAL_DISKS] = "Instances would lose their local disks",
     [MSK_FOUND_LIBVIRT_UNREACHABLE] = "libvirt is unreachable",
     [MSK_FOUND_INVENTORY_INCOMPLETE] = "A host is not fully protected",

@@ -3,7 +3,7 @@
 
 #include "engine/host/liveness.h"
 #include "engine/settings/time_limits.h"
-#include "store/records/start_queue.h"
+#include "store/records/host_states.h"
 
 #define LOST_TOGETHER "Several hosts were lost together, which suggests a network fault. "
 /* A host that is off already has a row of its own, as no power-off has to be announced for it. */
@@ -37,7 +37,7 @@ static const MskWaitType types[MSK_N_WAITS] = {
          .advice =
              "Turn the recovery of hosts on again in [host_failure], and reload masakari-engine"},
     [MSK_WAIT_ISOLATED] =
-        {.name = "isolated",
+        {.name = MSK_WAITS_WHILE_ISOLATED,
          .outlook = "It is isolated: it still runs, but the control plane does not reach it. The "
                     "engine leaves it and its instances alone until it answers again.",
          .timed_outlook = "It is isolated: it still runs, but the control plane does not reach it. "

@@ -5,6 +5,7 @@
 #include "engine/core/hooks.h"
 #include "engine/core/observer.h"
 #include "engine/core/records.h"
+#include "engine/plan/near_misses.h"
 
 #define POLL_FRACTION 16 /* the end of an operation is noticed this part of its duration late */
 
@@ -166,8 +167,11 @@ static void
 skip_unmarked(MskAttempt *self)
 {
     const char *key = self->recovery->context->settings->ha_enabled_key;
+    g_autofree char *near_miss = msk_find_near_misses(self->server, &key, 1);
+    /* This text is interned, so it must not have the owner's key. */
     g_autofree char *why =
-        g_strdup_printf("it lacks the metadata %s=True", key != NULL ? key : "HA_Enabled");
+        g_strdup_printf("it lacks the metadata %s=True%s", key != NULL ? key : "HA_Enabled",
+                        near_miss != NULL ? ", and has a misspelled form of that key" : "");
     g_autofree char *progress =
         g_strdup_printf("Skipping recovery for instance: %s as it is not Ha_Enabled", self->uuid);
 

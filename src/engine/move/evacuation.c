@@ -4,6 +4,7 @@
 #include "engine/core/engine_metrics.h"
 #include "engine/core/host_backend.h"
 #include "engine/core/life_check.h"
+#include "engine/core/move_messages.h"
 #include "engine/core/records.h"
 #include "engine/host/gates.h"
 #include "engine/plan/neighbours.h"
@@ -417,7 +418,7 @@ MskOutcome
 msk_move_hold_back(MskMove *move)
 {
     g_autofree char *reason = msk_verdict_text(&move->verdict);
-    g_autofree char *message = g_strconcat("The instance was left untouched: ", reason, NULL);
+    g_autofree char *message = g_strconcat(MSK_LEFT_UNTOUCHED, reason, NULL);
 
     (void) msk_move_end(move->row, MSK_MOVE_FAILED, message); /* the reason decides */
     return msk_reason_type(move->verdict.reason)->cause == MSK_CAUSE_CAPACITY ||

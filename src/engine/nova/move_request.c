@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "compute/nova_client.h"
+#include "engine/core/move_messages.h"
 #include "engine/core/permit.h"
 #include "engine/nova/move_private.h"
 #include "engine/nova/refusals.h"
@@ -185,7 +186,8 @@ find_queued_start(MskNovaMove *self)
     g_autofree char *deletion = msk_delete_queues_line(self->evacuation->host);
 
     return g_strdup_printf(
-        "A request to start the instance %s in RabbitMQ for its dead host, which would start a "
+        MSK_START_IS_QUEUED
+        " %s in RabbitMQ for its dead host, which would start a "
         "second copy when it boots. %sBoot its host, or remove the request and have the instance "
         "evacuated: %s && openstack server set "
         "--state active %s && masakari-manage recovery retry %s",

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "compute/nova_client.h"
+#include "engine/core/move_messages.h"
 #include "engine/move/move_plan.h"
 #include "engine/nova/instance_actions.h"
 #include "engine/nova/lost_evacuation.h"
@@ -276,7 +277,8 @@ fail_migrating(MskNovaMove *self)
     g_autofree char *place =
         target != NULL ? g_strdup_printf("host '%s'", target) : g_strdup("the migration's target");
     g_autofree char *why = g_strdup_printf(
-        "The host died while the instance was being migrated, and it may run on %s. Look there "
+        MSK_DIED_MIGRATING
+        ", and it may run on %s. Look there "
         "(virsh list). If it does not run, evacuate it: openstack server set --state error %s; "
         "openstack server evacuate %s",
         place, uuid, uuid);

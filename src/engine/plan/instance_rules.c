@@ -4,6 +4,25 @@
 #include <string.h>
 
 #include "base/number.h"
+#include "engine/plan/near_misses.h"
+
+static GPtrArray *
+list_keys(const MskHostSettings *host, const char *restart_key)
+{
+    const char *const fixed[] = {host->ha_key,        restart_key,         MSK_PRIORITY_KEY,
+                                 MSK_START_ORDER_KEY, MSK_START_DELAY_KEY, MSK_MOVE_FOR_ROOM_KEY,
+                                 MSK_APART_KEY};
+    g_auto(GStrv) exclusions = g_strsplit(host->exclude_metadata, ",", -1);
+    GPtrArray *keys = g_ptr_array_new_with_free_func(g_free);
+
+    for (char **rule = exclusions; *rule != NULL; rule++) {
+        g_ptr_array_add(keys, g_strndup(*rule, (size_t) (strrchr(*rule, ':') - *rule)));
+    }
+    for (size_t i = 0; i < G_N_ELEMENTS(fixed); i++) {
+        g_ptr_array_add(keys, g_strdup(fixed[i]));
+    }
+    return keys;
+}
 
 MskInstanceRules
 msk_instance_rules(MskEngineSettings *settings)
@@ -19,6 +38,7 @@ msk_instance_rules(MskEngineSettings *settings)
         .exclude_flavors = g_strsplit(host.exclude_flavors, ",", -1),
         .priority_projects = g_strsplit(host.priority_projects, ",", -1),
         .shared_paths = g_strsplit(host.shared_paths, ",", -1),
+        .keys = list_keys(&host, settings->ha_enabled_key),
     };
 }
 
@@ -30,6 +50,7 @@ msk_instance_rules_clear(MskInstanceRules *self)
     g_strfreev(self->exclude_flavors);
     g_strfreev(self->priority_projects);
     g_strfreev(self->shared_paths);
+    g_clear_pointer(&self->keys, g_ptr_array_unref);
 }
 
 /* Only the key is kept. It is the operator's text, while the value is the owner's. */
@@ -168,6 +189,15 @@ stays_in_place(const MskServer *server, MskInstance *instance)
     return msk_server_read_bool(server, MSK_MOVE_FOR_ROOM_KEY, &may_move) && !may_move;
 }
 
+static char *
+find_near_misses(const MskInstanceRules *self, const MskServer *server)
+{
+    /* Only Nova has projects, and it keeps instances apart by server groups. */
+    unsigned n_keys = self->keys->len - (server->project != NULL ? 1 : 0);
+
+    return msk_find_near_misses(server, (const char *const *) self->keys->pdata, n_keys);
+}
+
 void
 msk_instance_rules_apply(const MskInstanceRules *self, const MskServer *server,
                          MskInstance *instance)
@@ -180,6 +210,7 @@ msk_instance_rules_apply(const MskInstanceRules *self, const MskServer *server,
     instance->is_restarted = self->restarts_all || msk_server_is_marked(server, self->restart_key);
     instance->is_locked = server->locked;
     instance->stays_in_place = stays_in_place(server, instance);
+    instance->near_misses = find_near_misses(self, server);
     read_numbers(self, server, instance);
     MskReason exclusion = find_exclusion(self, server, instance);
 

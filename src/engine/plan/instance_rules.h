@@ -27,6 +27,7 @@ typedef struct {
     GStrv exclude_flavors;
     GStrv priority_projects;
     GStrv shared_paths;
+    GPtrArray *keys; /* char *: of all metadata that mean something. MSK_APART_KEY is the last. */
 } MskInstanceRules;
 
 /** msk_instance_rules: @settings: outlive the result. */

@@ -11,8 +11,15 @@ msk_instance_free(MskInstance *self)
 {
     self->free_record(self->record);
     g_free(self->bad_metadata);
+    g_free(self->near_misses);
     g_free(self->apart);
     g_free(self);
+}
+
+bool
+msk_instance_loses_disk(const MskInstance *self)
+{
+    return self->disk_loss != MSK_DISK_KEPT && self->obstacle == MSK_REASON_NONE;
 }
 
 void

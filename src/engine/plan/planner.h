@@ -63,6 +63,7 @@ typedef struct MskInstance {
     MskInstanceError error;
     MskDiskLoss disk_loss;
     char *bad_metadata; /* (nullable) the keys whose values cannot be read, and are ignored */
+    char *near_misses;  /* (nullable) see near_misses.h */
 
     MskReason obstacle;    /* it is never moved */
     MskReason doubt;       /* its move may fail, whatever the room */
@@ -87,6 +88,9 @@ typedef struct MskInstance {
 } MskInstance;
 
 void msk_instance_free(MskInstance *self);
+
+/** msk_instance_loses_disk: whether it is evacuated with its host, and that replaces a disk. */
+bool msk_instance_loses_disk(const MskInstance *self);
 
 typedef enum { MSK_WAY_NONE, MSK_WAY_ANY_HOST, MSK_WAY_RESERVED } MskWay;
 

@@ -101,8 +101,7 @@ store_list(Run *self, const MskHostRecord *host, GPtrArray *instances, GHashTabl
 
         one->project = g_strdup(instance->project);
         one->should_run = instance->should_run;
-        one->loses_disk =
-            instance->disk_loss != MSK_DISK_KEPT && instance->obstacle == MSK_REASON_NONE;
+        one->loses_disk = msk_instance_loses_disk(instance);
         if (verdict != NULL) {
             add_verdict(one, verdict);
             one->proposal = g_hash_table_lookup(self->proposals, instance->uuid);

@@ -141,6 +141,47 @@ test_staying_in_place(void)
 }
 
 static void
+test_near_misses(void)
+{
+    static const struct {
+        const char *own, *also, *of_flavor;
+        const char *found;
+    } rows[] = {
+        {"ha_enabled", NULL, NULL, "ha_enabled for HA_Enabled"},
+        {"masakari:ha_enabled", NULL, NULL, "'masakari:ha_enabled' for HA_Enabled"},
+        {"masakari:HA_Enabled", NULL, NULL, "'masakari:HA_Enabled' for HA_Enabled"},
+        {"HA_Startorder", "HA-Enabeld", NULL,
+         "HA-Enabeld for HA_Enabled, HA_Startorder for HA_StartOrder"},
+        {"ha_start_delay\n", NULL, NULL, "'ha_start_delay ' for HA_StartDelay"},
+        {NULL, NULL, "ha_priority", "'masakari:ha_priority' for masakari:HA_Priority"},
+        {"HA_AntiAfinity", NULL, NULL, "HA_AntiAfinity for HA_AntiAffinity"},
+        {"ha_exclude", NULL, NULL, "ha_exclude for HA_Exclude"},
+        {"ha_enabled", "HA_Enabled", "HA_StartOrder", NULL},
+        {"dr_enabled", "HA_Disabled", "", NULL},
+        {"haproxy", "HA_Exclude", "app:role", NULL},
+    };
+    MskEngineSettings settings = {.host = host_settings};
+    g_auto(MskInstanceRules) rules = msk_instance_rules(&settings);
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_autoptr(MskServer) server = msk_server_new("s1");
+        const char *keys[] = {rows[i].own, rows[i].also, rows[i].of_flavor};
+        MskInstance one = {0};
+
+        server->flavor_metadata = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+        for (size_t k = 0; k < G_N_ELEMENTS(keys); k++) {
+            if (keys[k] != NULL) {
+                g_hash_table_insert(k < 2 ? server->metadata : server->flavor_metadata,
+                                    g_strdup(keys[k]), g_strdup("1"));
+            }
+        }
+        msk_instance_rules_apply(&rules, server, &one);
+        g_assert_cmpstr(one.near_misses, ==, rows[i].found);
+        g_free(one.near_misses);
+    }
+}
+
+static void
 test_shared_paths(void)
 {
     static const struct {
@@ -166,5 +207,6 @@ main(int argc, char **argv)
     g_test_add_func("/instance_rules/flavor", test_own_and_flavor_properties);
     g_test_add_func("/instance_rules/in_place", test_staying_in_place);
     g_test_add_func("/instance_rules/paths", test_shared_paths);
+    g_test_add_func("/instance_rules/near_misses", test_near_misses);
     return g_test_run();
 }

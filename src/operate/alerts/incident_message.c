@@ -58,7 +58,8 @@ describe_instances(json_t *lines, const MskIncidentHost *host)
         bool is_undecided = one->state == MSK_AFFECTED_UNDECIDED;
 
         /* Otherwise its text only says again that its host has failed. */
-        if ((one->will_stay || is_undecided || host->failure <= MSK_FAILURE_HANG) &&
+        if ((one->will_stay || is_undecided || host->failure <= MSK_FAILURE_HANG ||
+             (host->steps->len == 0 && one->steps->len > 0)) &&
             one->state < MSK_AFFECTED_BACK && one->text != NULL) {
             add_line(lines, label, one->text);
         }

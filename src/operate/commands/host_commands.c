@@ -12,6 +12,7 @@
 #include "engine/settings/time_limits.h"
 #include "fence/device_check.h"
 #include "operate/commands/delegation.h"
+#include "operate/commands/doomed_disks.h"
 #include "store/records/host_states.h"
 #include "store/records/monitors.h"
 #include "store/records/pauses.h"
@@ -109,11 +110,12 @@ fence_missing(MskOperation *op, const MskOperator *who, const MskHostRecord *sta
     bool has_answered = say_power(op, who, status->host);
     bool may_block = !has_answered && may_be_blocked(who, status);
     g_autofree char *confirm = msk_remedy_line(MSK_DO_CONFIRM_OFF, status->host->name);
+    g_autofree char *disks = msk_tell_doomed_disks(op, who, status);
 
     if (msk_operation_warn(op,
                            "Fencing cuts the power of %s, and ends the instances that still run "
-                           "there. Their evacuation loses the data on local disks.%s%s",
-                           status->host->name,
+                           "there.%s%s%s",
+                           status->host->name, disks,
                            may_block ? " If no fence device can do that, the host is put on Ceph's "
                                        "blocklist instead: its instances lose all access to Ceph, "
                                        "and those that have all their disks there are evacuated."
@@ -149,12 +151,13 @@ static bool
 fence_old_guests(MskOperation *op, const MskOperator *who, const MskHostRecord *status,
                  GError **error)
 {
+    g_autofree char *disks = msk_tell_doomed_disks(op, who, status);
+
     if (msk_operation_warn(
             op,
             "Fencing cuts the power of %s. That ends the old copies of its evacuated "
-            "instances, and also the instances that still work there. Their "
-            "evacuation loses the data on local disks.",
-            status->host->name)) {
+            "instances, and also the instances that still work there.%s",
+            status->host->name, disks)) {
         return true;
     }
     if (!msk_request_fence(who, status, error)) {
@@ -183,8 +186,10 @@ msk_operate_host_fence(MskOperation *op, GError **error)
     if (msk_is_fenced_as_missing(status)) {
         return fence_missing(op, &who, status, error);
     }
-    if (msk_operation_warn(op, "Fencing %s also ends its instances that do not use that storage.",
-                           status->host->name)) {
+    g_autofree char *disks = msk_tell_doomed_disks(op, &who, status);
+
+    if (msk_operation_warn(op, "Fencing %s also ends its instances that do not use that storage.%s",
+                           status->host->name, disks)) {
         return true;
     }
     if (!msk_request_fence(&who, status, error)) {
@@ -317,16 +322,21 @@ msk_operate_host_confirm_off(MskOperation *op, GError **error)
         return false;
     }
     const char *name = status->host->name;
+    /* An engine that only queries the device for another machine would list the host in vain. */
+    g_autofree char *disks = msk_operation_flag(op, "only_power")
+                                 ? g_strdup("")
+                                 : msk_tell_doomed_disks(op, watches ? &who : NULL, status);
 
     if (msk_operation_warn(
             op,
             "Confirm only a host that you know is powered off. If %s is "
-            "running, its instances will run twice and corrupt their disks.%s%s",
+            "running, its instances will run twice and corrupt their disks.%s%s%s",
             name,
             msk_host_had_power(status) ? " Its fence device has said \"on\" since it went missing."
                                        : "",
             msk_operation_flag(op, "force") ? " With --force, its fence device is not queried."
-                                            : "")) {
+                                            : "",
+            disks)) {
         return true;
     }
     if (!msk_confirm_off(&who, status->host, error)) {

@@ -135,10 +135,22 @@ add_name(GPtrArray *names, bool applies, const char *name)
     }
 }
 
+static MskLeftInstance
+left_instance(const MskIncidentInstance *one, const MskDownList *list)
+{
+    const MskDownInstance *down = msk_down_list_find(list, one->uuid);
+    const char *of_move = down != NULL && down->record != NULL ? down->record->reason : NULL;
+
+    return (MskLeftInstance){msk_incident_instance_name(one), one->will_stay ? one->text : of_move,
+                             g_strcmp0(one->outcome, msk_fate_name(MSK_FATE_RECOVERED)) == 0};
+}
+
 /* @origins: (element-type MskOrigin) */
 static GPtrArray *
-list_steps(const MskIncidentHost *self, MskStepFacts facts, const GPtrArray *origins)
+list_steps(const MskIncidentHost *self, MskStepFacts facts, const GPtrArray *origins,
+           const MskDownList *down)
 {
+    g_autoptr(GArray) left = g_array_new(FALSE, FALSE, sizeof(MskLeftInstance));
     g_autoptr(GPtrArray) waiting = g_ptr_array_new();
     g_autoptr(GPtrArray) losing_disks = g_ptr_array_new();
     g_autoptr(GPtrArray) without_room = g_ptr_array_new();
@@ -153,6 +165,11 @@ list_steps(const MskIncidentHost *self, MskStepFacts facts, const GPtrArray *ori
         add_name(losing_disks, one->disk == MSK_DATA_WILL_BE_LOST, name);
         add_name(rebuilt, one->disk == MSK_DATA_LOST, name);
         add_name(without_room, one->lacks_room, name);
+        if (one->state <= MSK_AFFECTED_UNREACHABLE) {
+            MskLeftInstance instance = left_instance(one, down);
+
+            g_array_append_val(left, instance);
+        }
     }
     for (unsigned i = 0; i < origins->len; i++) {
         const MskOrigin *one = g_ptr_array_index(origins, i);
@@ -164,6 +181,7 @@ list_steps(const MskIncidentHost *self, MskStepFacts facts, const GPtrArray *ori
     facts.without_room = without_room;
     facts.away = away;
     facts.rebuilt = rebuilt;
+    facts.left = left;
     return msk_next_steps(&facts);
 }
 
@@ -219,7 +237,7 @@ read_steps(MskIncidentHost *self, const MskIncidentHostFacts *facts,
         add_proposals(self, sources, facts->down->stored, &known);
     }
     g_ptr_array_unref(self->steps);
-    self->steps = list_steps(self, known, origins);
+    self->steps = list_steps(self, known, origins, sources->history->down);
     return true;
 }
 

@@ -360,6 +360,19 @@ test_an_isolated_host_loses_nothing(Site *self, G_GNUC_UNUSED const void *data)
 }
 
 static void
+test_a_host_without_a_device_is_not_to_be_fenced(Site *self, G_GNUC_UNUSED const void *data)
+{
+    enter(self, self->h1, (Stage){MSK_HOST_FENCING, .gate = "isolated"});
+    expect(self, msk_view_hosts, "hosts.0.command", "null");
+    expect(self, msk_view_summary, "needs.0.command", "null");
+    expect_incident(self, "hosts.0.steps.0.label", "Repair the management network");
+    expect_incident(self, "hosts.0.steps.1.label", "Switch the host off");
+
+    run_sql(self, "INSERT INTO masakari_c_host_devices SELECT uuid, '[{}]' FROM hosts");
+    expect(self, msk_view_hosts, "hosts.0.command", "masakari-manage host fence h1");
+}
+
+static void
 test_a_power_off_can_be_prevented(Site *self, G_GNUC_UNUSED const void *data)
 {
     static const char *const cases[][2] = {{"storm", "recovery pause"},
@@ -527,6 +540,7 @@ main(int argc, char **argv)
     ADD(a_bmc_says_on_and_refuses_off);
     ADD(a_host_with_power_is_unreachable);
     ADD(an_isolated_host_loses_nothing);
+    ADD(a_host_without_a_device_is_not_to_be_fenced);
     ADD(a_power_off_can_be_prevented);
     ADD(the_last_forecast_stands_in_for_the_list);
     ADD(events_update_the_list);

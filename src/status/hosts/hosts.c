@@ -24,6 +24,36 @@ add_cell(GString *out, const char *text, long width)
     g_string_append_printf(out, "%s%*s", cell, (int) (width - g_utf8_strlen(cell, -1) + 2), "");
 }
 
+/* It is never wrapped. @line: (nullable) */
+static void
+add_command(GString *out, const char *line)
+{
+    g_autofree char *command = msk_printable(line);
+
+    if (command != NULL) {
+        g_string_append_printf(out, "               %s\n", command);
+    }
+}
+
+static void
+add_deadline(GString *out, const MskHostRecord *status, MskRecordTime now)
+{
+    MskHostWait wait = msk_host_wait(status, now);
+
+    if (wait.until.wall_us == 0 || status->wish.maintenance) {
+        return;
+    }
+    g_autofree char *moment = msk_moment_text(wait.until.wall_us, MSK_SHORT_MOMENT);
+    g_autofree char *prevention = msk_remedy_line(
+        wait.prevention, wait.prevention != MSK_DO_PAUSE ? status->host->name : NULL);
+    g_autofree char *text = g_strconcat(
+        moment, prevention != NULL ? ", when the engine powers it off. To prevent that, run:" : "",
+        NULL);
+
+    msk_append_detail(out, wait.kind == MSK_WAIT_NEXT_ATTEMPT ? "next try" : "until", text);
+    add_command(out, prevention);
+}
+
 /* In a storm many hosts wait for the same thing, which is said once. */
 static void
 add_details(GString *out, const MskHostsView *self, const MskHostRecord *status, char **last_wait)
@@ -33,6 +63,7 @@ add_details(GString *out, const MskHostsView *self, const MskHostRecord *status,
 
     if (is_repeated) {
         msk_append_detail(out, "waits for", "the same as above");
+        add_deadline(out, status, self->overview.now);
     } else {
         g_autofree char *text =
             g_strconcat(advice.advice, advice.remedy.line != NULL ? ":" : ".", NULL);
@@ -46,12 +77,9 @@ add_details(GString *out, const MskHostsView *self, const MskHostRecord *status,
 
         msk_append_detail(out, "why", has_cause ? status->cause : NULL);
         msk_append_detail(out, "waits for", wait);
+        add_deadline(out, status, self->overview.now);
         msk_append_detail(out, "to do", advice.advice != NULL ? text : NULL);
-        if (advice.remedy.line != NULL) {
-            g_autofree char *command = msk_printable(advice.remedy.line);
-
-            g_string_append_printf(out, "               %s\n", command); /* never wrapped */
-        }
+        add_command(out, advice.remedy.line);
     }
     g_free(*last_wait);
     *last_wait = g_steal_pointer(&advice.waits_for);

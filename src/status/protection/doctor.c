@@ -194,9 +194,11 @@ name_instances(const MskCommandCall *call, const MskSurvey *survey, GPtrArray *r
 static int
 exit_status_of(const MskResult *result)
 {
-    /* That one only sums up other findings, which may be acknowledged. */
+    /* The first of these only sums up other findings, which may be acknowledged. The second is a
+     * guess about an owner's intent. */
     return result->finding.acknowledged_by != NULL ||
-                   msk_result_is(result, MSK_FOUND_PROTECTION_LAPSED)
+                   msk_result_is(result, MSK_FOUND_PROTECTION_LAPSED) ||
+                   msk_result_is(result, MSK_FOUND_METADATA_MISSPELLED)
                ? 0
                : exit_statuses[result->finding.level];
 }

@@ -8,18 +8,26 @@ typedef struct {
     GHashTable *pairs;
 } Query;
 
+/* @row: (nullable) NULL for a query that has failed. */
+static bool
+fill(GHashTable *pairs, MskDbStatement *row, GError **error)
+{
+    int more = -1;
+
+    g_hash_table_remove_all(pairs);
+    while (row != NULL && (more = msk_db_step(row, error)) > 0) {
+        g_hash_table_replace(pairs, msk_db_dup(row, 0), msk_db_dup(row, 1));
+    }
+    return more == 0;
+}
+
 static MskStoreResult
 read_work(MskDb *db, void *data, GError **error)
 {
     const Query *self = data;
     g_autoptr(MskDbStatement) row = msk_db_query(db, self->sql, MSK_DB_NO_ARGS, error);
-    int more = -1;
 
-    g_hash_table_remove_all(self->pairs);
-    while (row != NULL && (more = msk_db_step(row, error)) > 0) {
-        g_hash_table_replace(self->pairs, msk_db_dup(row, 0), msk_db_dup(row, 1));
-    }
-    return more == 0 ? MSK_STORE_DONE : MSK_STORE_FAILED;
+    return fill(self->pairs, row, error) ? MSK_STORE_DONE : MSK_STORE_FAILED;
 }
 
 static MskStoreResult
@@ -55,6 +63,20 @@ MskStoreResult
 msk_store_host_devices(MskStore *self, GHashTable **ret, GError **error)
 {
     return read_pairs(self, "SELECT host_uuid, devices FROM masakari_c_host_devices", ret, error);
+}
+
+GHashTable *
+msk_store_read_devices_at(MskDb *db, const char *wait, GError **error)
+{
+    g_autoptr(GHashTable) pairs = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    g_autoptr(MskDbStatement) row =
+        msk_db_query(db,
+                     "SELECT d.host_uuid, d.devices FROM masakari_c_host_states r "
+                     "CROSS JOIN masakari_c_host_devices d ON d.host_uuid = r.host_uuid "
+                     "WHERE r.is_watched = 1 AND r.waits_for = ?",
+                     MSK_DB_ARGS(MSK_DB_T(wait)), error);
+
+    return fill(pairs, row, error) ? g_steal_pointer(&pairs) : NULL;
 }
 
 MskStoreResult

@@ -14,6 +14,8 @@
 
 #include "store/db/store.h"
 
+typedef struct MskDb MskDb;
+
 /** msk_store_system_uuids: @ret: (out) a host's uuid to that of its machine. Returns: DONE. */
 MskStoreResult msk_store_system_uuids(MskStore *self, GHashTable **ret,
                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
@@ -21,6 +23,10 @@ MskStoreResult msk_store_system_uuids(MskStore *self, GHashTable **ret,
 /** msk_store_host_devices: @ret: (out) a host's uuid to a JSON list, as text. Returns: DONE. */
 MskStoreResult msk_store_host_devices(MskStore *self, GHashTable **ret,
                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/** msk_store_read_devices_at: the same as part of a transaction, for the hosts that have this wait.
+ *  Returns: (transfer full) (nullable) NULL after a failure. */
+GHashTable *msk_store_read_devices_at(MskDb *db, const char *wait, GError **error);
 
 /** msk_store_host_devices_set: @lists: as above, in ASCII. Other hosts keep theirs.
  *  Returns: DONE. */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "store/records/host_devices.h"
 #include "store/records/record_rows.h"
 #include "store/tables/rows.h"
 
@@ -263,6 +264,7 @@ msk_host_overview_clear(MskHostOverview *self)
     g_clear_pointer(&self->starts, g_ptr_array_unref);
     g_clear_pointer(&self->segment_sizes, g_hash_table_unref);
     g_clear_pointer(&self->storage_reports, g_hash_table_unref);
+    g_clear_pointer(&self->devices, g_hash_table_unref);
     self->n_hosts = 0;
 }
 
@@ -296,6 +298,20 @@ read_storage_reports(MskDb *db, MskHostOverview *self, GError **error)
         if (msk_host_lacks_storage(status) && status->state != MSK_HOST_DOWN) {
             self->storage_reports = msk_store_read_storage_reports(db, false, error);
             return self->storage_reports != NULL && add_storage_users(db, self, error);
+        }
+    }
+    return true;
+}
+
+static bool
+read_devices(MskDb *db, MskHostOverview *self, GError **error)
+{
+    for (unsigned i = 0; i < self->troubled->len; i++) {
+        const MskHostRecord *status = g_ptr_array_index(self->troubled, i);
+
+        if (g_strcmp0(status->waits_for, MSK_WAITS_WHILE_ISOLATED) == 0) {
+            self->devices = msk_store_read_devices_at(db, MSK_WAITS_WHILE_ISOLATED, error);
+            return self->devices != NULL;
         }
     }
     return true;
@@ -371,7 +387,8 @@ overview_work(MskDb *db, void *data, GError **error)
         (self->turns = msk_store_read_unclaimed_turns(db, error)) &&
         (self->work = msk_store_read_open_work(db, error)) &&
         (self->down = msk_store_read_down_counts(db, error)) &&
-        read_storage_reports(db, self, error) && read_starts(db, self, error);
+        read_storage_reports(db, self, error) && read_starts(db, self, error) &&
+        read_devices(db, self, error);
 
     self->now = clock.now;
     self->wall = clock.wall;

@@ -32,6 +32,8 @@ MskStoreResult msk_store_host_records(MskStore *self, const char *segment_uuid, 
 MskStoreResult msk_store_hosts_lost_since(MskStore *self, MskRecordTime since, GPtrArray **ret,
                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+#define MSK_WAITS_WHILE_ISOLATED "isolated" /* in MskHostRecord.waits_for */
+
 /* All records that are not at rest. Its size depends on the number of failures only. */
 typedef struct {
     MskRecordTime now;
@@ -52,6 +54,9 @@ typedef struct {
     /* (nullable) A host's uuid to its MskStorageReport, with the users only for a failed host.
      * NULL unless a host has lost a storage. */
     GHashTable *storage_reports;
+    /* (nullable) The uuid of an isolated host to its devices, as in host_devices.h. NULL unless a
+     * host is isolated. */
+    GHashTable *devices;
 } MskHostOverview;
 
 void msk_host_overview_clear(MskHostOverview *self);

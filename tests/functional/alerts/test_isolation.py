@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What an operator sees of a host whose management cable is pulled, before and meanwhile."""
 import json
+import re
 
 import pytest
 
@@ -109,6 +110,9 @@ def test_the_message_for_hosts_that_were_lost_together_names_the_power_off():
         due = host_of(site, "cmp1")["until"][:16].replace("T", " ")
         assert (f"The power-off is due at {due} UTC. To prevent it, run: "
                 "masakari-manage recovery pause") in lines
+        assert re.search(r"until \w+ \d+ [\d:]+, when the engine powers it off. To prevent that,"
+                         " run: masakari-manage recovery pause",
+                         " ".join(status(site, "hosts").stdout.split()))
 
 
 @pytest.mark.full

@@ -119,3 +119,28 @@ def test_the_advice_for_a_silent_host_follows_its_device():
         site.agents.order("refuse", False)
         wait_for(site, "cmp1", "down")
         assert not nova.machine.runs() and nova.evacuations(nova.guest) == ["done"]
+
+
+@pytest.mark.parametrize("command", ["confirm-off", "fence"])
+def test_the_question_names_the_disks_that_will_be_lost(command):
+    with cut_off_host("exit 1") as (site, nova):
+        nova.boot("cmp1", "old ledger", has_image=True)
+        named = "1 instance will lose its local disk in the evacuation: 'old ledger'."
+        site.services.options["checks"] = {"interval": 60}  # without them no list is stored
+        site.engine()
+        site.post("COMPUTE_HOST", "cmp1", HOST_GONE)
+        wait_until(lambda: "ledger" in status(site, "incidents").stdout, 120, "the list", 0.5)
+        assert named in site.rest.post("//ops/v1/hosts/cmp1/confirm-off",
+                                       {"dry_run": True})["warning"]
+        asked = manage(site.services, f"host {command} cmp1")
+        assert asked.returncode == 1 and named in " ".join(asked.stderr.split())
+        assert named in " ".join(done(site.services, f"host {command} cmp1 --yes").split())
+
+
+def test_without_the_engines_list_the_question_asks_nova_for_the_disks():
+    with cut_off_host("exit 1") as (site, nova):
+        assert "local disk" not in manage(site.services, "host confirm-off cmp1").stderr
+        nova.boot("cmp1", "ledger", has_image=True)
+        assert "evacuation: ledger." in manage(site.services, "host confirm-off cmp1").stderr
+        assert "not listed yet" in site.rest.post("//ops/v1/hosts/cmp1/confirm-off",
+                                                  {"dry_run": True})["warning"]

@@ -34,6 +34,21 @@ def test_a_flavor_protects_its_instances():
         assert not nova.servers[uuid].crashed
 
 
+def test_a_misspelled_key_is_named_and_changes_no_exit_status():
+    with ModelNova(("cmp1", "cmp2")) as nova, Site(nova) as site:
+        site.segment_of("auto", "cmp1", "cmp2")
+        site.services.options["instance_failure"] = {"process_all_instances": False}
+        uuid = nova.boot("cmp1", "db", metadata={"ha_enabled": "True"})
+        one(doctor(site.services)[1], "WARNING", "metadata", "db (ha_enabled for HA_Enabled)")
+        assert "misspelled" not in run_status(site.services, "doctor", "--quiet").stdout
+
+        site.engine()
+        nova.crash(uuid)
+        site.report("cmp1", uuid)
+        wait_until(lambda: "misspelled form" in run_status(site.services, "events").stdout, 120,
+                   "the reason why it is left down", 0.5)
+
+
 def test_the_views_say_for_whom_an_instance_waits():
     with ModelNova(("cmp1", "cmp2")) as nova, Site(nova) as site:
         def shown(*view):

@@ -256,7 +256,9 @@ def test_a_confirmation_names_the_host_and_its_present_failure():
         code, preview = post(site, path, dry_run=True)
         asked = subprocess.run(command(site.services, "host confirm-off cmp1"), text=True,
                                stdin=subprocess.DEVNULL, capture_output=True, check=False)
-        assert code == 200 and "run twice" in preview["warning"] in asked.stderr
+        # Only masakari-manage can ask Nova for the disks while the engine has stored no list.
+        warning = preview["warning"].partition(" Its instances are not listed yet.")[0]
+        assert code == 200 and "run twice" in warning in asked.stderr
         for body, expected, words in (
                 ({"failure_id": present}, 400, 'lacks "confirm"'),
                 ({"confirm": "cmp1"}, 400, 'lacks "failure_id"'),

@@ -7,6 +7,7 @@ import pytest
 from fakes.nova import ModelNova
 from kit.product.forecast import run_status
 from kit.product.ops import Ops
+from kit.product.pager import Pager
 from kit.product.recovery_site import Site
 
 
@@ -63,3 +64,35 @@ def test_losses_are_named_before_and_after_an_evacuation():
         host = ops.until("hosts/cmp1", lambda answer: answer["host"]["down"])["host"]
         assert host["down"][0]["failed_at"] == after["instances"][0]["since"]
         assert ops.get("summary", live=True)["protection"]["instances"] == 3
+
+
+def refused_by_the_scheduler(nova):
+    nova.boot("cmp1", "db", refused_by=("cmp2", "cmp3"))
+    return ["Instance db: ", "No valid host", "Then: Retry now"], "Make room"
+
+
+def in_a_full_group(nova):
+    nova.group("anti-affinity", *(nova.boot(host, f"db-{host}") for host in nova.hosts))
+    return ["Provide a host. Instance db-cmp1: every other host has a member"], "Retry now"
+
+
+def in_a_live_migration(nova):
+    uuid = nova.boot("cmp1", "db", task_state="migrating")
+    nova.live_migration(uuid, "cmp2", "running")
+    return ["may run on host 'cmp2'", f"Run: openstack server set --state error {uuid};"], "Retry"
+
+
+@pytest.mark.parametrize("boot", [refused_by_the_scheduler, in_a_full_group,
+                                  pytest.param(in_a_live_migration, marks=pytest.mark.full)])
+def test_the_message_has_the_cause_and_a_step_that_can_work(boot):
+    with ModelNova() as nova, Site(nova, wait_period_after_evacuation=5) as site:
+        site.segment_of("auto", "cmp1", "cmp2", "cmp3")
+        wanted, useless = boot(nova)
+        pager = Pager(site)
+        site.services.options["alerts"]["incidents"] = "true"
+        pager.engines()
+        nova.kill_host("cmp1", ago_s=90)
+        site.report("cmp1")
+        told = " ".join(pager.first(needs_operator=True)["lines"])
+        assert [text for text in wanted if text not in told] == [], told
+        assert useless not in told and "delete" not in told

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* move_messages: how those messages of a failed move begin that checks/left_behind.c reads back. */
+
+/* The text of a reason follows. */
+#define MSK_LEFT_UNTOUCHED "The instance was left untouched: "
+
+/* These end with ": ", and the commands for an operator. */
+#define MSK_DIED_MIGRATING  "The host died while the instance was being migrated"
+#define MSK_START_IS_QUEUED "A request to start the instance"
