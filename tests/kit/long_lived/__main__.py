@@ -33,6 +33,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--seed", type=int, default=1,
                         help="chooses the events, their order and their hosts (default: 1)")
     parser.add_argument("--all", action="store_true", help="all events that the mode can have")
+    parser.add_argument("--waiting", action="store_true",
+                        help="one instance waits for room during the whole history")
     parser.add_argument("--list", action="store_true", help="only print the events and the history")
     parser.add_argument("--verbose", action="store_true", help="print the whole timeline")
     parser.add_argument("--inside", type=pathlib.Path, help=argparse.SUPPRESS)
@@ -50,10 +52,11 @@ def run_inside(args: argparse.Namespace) -> int:
     """Runs as the first process of the site's namespaces."""
     timeline = Timeline(args.inside / "timeline", args.mode.value, args.verbose)
     timeline.progress(f"logs: {args.inside}")
-    timeline.progress(f"history: --seed {args.seed} {history.spell(args.history)}")
+    timeline.progress(f"history: --seed {args.seed}{' --waiting' * args.waiting}"
+                      f" {history.spell(args.history)}")
     site = Site(args.mode, args.inside, timeline)
     try:
-        history.play(site, args.history, args.seed)
+        history.play(site, args.history, args.seed, args.waiting)
     except (Fault, KitError) as fault:
         timeline.progress(f"FAILED: {fault}")
         if any(machine.is_reachable for machine in site.controls):

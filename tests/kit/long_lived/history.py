@@ -10,6 +10,7 @@ from kit.long_lived.modes import Mode
 from kit.long_lived.runbook import Runbook
 from kit.long_lived.scene import Event, Scene
 from kit.long_lived.site import Site
+from kit.long_lived.waiting import leave_instance_waiting
 
 MAX_HOSTS_OUT = 4  # of nine, so that a cluster keeps its quorum
 MAX_EVENTS_IN_ROUND = 4
@@ -59,7 +60,7 @@ def spell(history: History) -> str:
     return " ".join("+".join(one.name for one in events) for events in history)
 
 
-def play(site: Site, history: History, seed: int) -> None:
+def play(site: Site, history: History, seed: int, has_waiting_instance: bool) -> None:
     """Takes a new site through a history. Raises Fault at the first one."""
     progress, began = site.timeline.progress, time.monotonic()
     judge = Judge(site)
@@ -67,6 +68,9 @@ def play(site: Site, history: History, seed: int) -> None:
     progress("installing the site; its first forecast takes three minutes")
     site.install()
     judge.after_repair()
+    if has_waiting_instance:
+        progress(str(leave_instance_waiting.__doc__))
+        leave_instance_waiting(Scene(site, site.cloud, judge, runbook, random.Random(seed)))
     number, total = 0, sum(map(len, history))
     for events in history:
         messages = Messages(site)

@@ -1,22 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The judge knows the truth, and asks five questions:
+"""The judge knows the truth, and asks six questions:
 
 1. Was a healthy host switched off?
 2. Does each instance run exactly once?
 3. Do the views say so?
 4. Does the runbook lead back to green?
 5. Was the operator told, in few messages?
+6. Is each message true, and in time? See reader.py.
 
-Harm, such as a power-off or a second copy, is recorded when it happens, and is a fault at once.
-Everything else has PATIENCE_S to become true. Each question yields its objections as sentences.
+Harm, such as a power-off, a second copy or an untrue message, is recorded when it happens, and is a
+fault at once. Everything else has PATIENCE_S to become true. Each question yields its objections as
+sentences. The views have to show the instance that waits for ever, and it keeps no site from green.
 """
 import contextlib
+import json
+import re
+import threading
 import time
 import typing
 
 from kit.long_lived.machine import ComputeHost
-from kit.long_lived.messages import Messages
-from kit.long_lived.site import NoAnswer, Site
+from kit.long_lived.messages import Messages, feed
+from kit.long_lived.reader import FIRST_S, LATER_S, SLACK_S, Reader
+from kit.long_lived.site import Json, NoAnswer, Site
 
 POLL_S = 3
 PATIENCE_S = 600  # twice the longest wait of the product, storm_window
@@ -35,6 +41,9 @@ class Judge:
         self._site = site
         self._cloud = site.cloud
         self._admitted: list[ComputeHost] = []
+        self.reader = Reader()
+        self._feeder = threading.Thread(target=feed, args=(self.reader, site), daemon=True)
+        self._feeder.start()
 
     def after_event(self) -> None:
         """The first three questions."""
@@ -55,6 +64,24 @@ class Judge:
         self.insist("Was the operator told, in few messages?", messages.missing)
         if excess := messages.excess():
             raise Fault("\n".join(excess))
+
+    def wait_for_call(self, machine: ComputeHost) -> None:
+        """Once the views ask for the operator, a message has to do so too."""
+        self.wait("the views to ask for the operator", lambda: self._site.shown(machine)["urgent"])
+        due = time.monotonic() + LATER_S + FIRST_S + SLACK_S
+        self.wait(f"a call about {machine.name}",
+                  lambda: self.reader.call(machine.name) or time.monotonic() > due)
+        if not self.reader.call(machine.name):
+            raise Fault(f"{machine.name} needs the operator, but its last message does not say so")
+
+    @contextlib.contextmanager
+    def planned_work(self, *hosts: ComputeHost) -> typing.Iterator[None]:
+        """Inside this block, no message may report a problem with these hosts."""
+        names = {machine.name for machine in hosts}
+        self.reader.planned |= names
+        yield
+        self.let_pass(SLACK_S)
+        self.reader.planned -= names
 
     @contextlib.contextmanager
     def admitting(self, hosts: list[ComputeHost]) -> typing.Iterator[None]:
@@ -101,7 +128,9 @@ class Judge:
             self._check_harm()
 
     def _check_harm(self) -> None:
-        if harm := [*self._power_offs(), *self._other_harm()]:
+        if not self._feeder.is_alive():
+            raise Fault("the thread that reads the messages has ended")
+        if harm := [*self._power_offs(), *self._other_harm(), *self.reader.faults]:
             raise Fault("\n".join(harm))
 
     # -- 1. Was a healthy host switched off?
@@ -127,6 +156,8 @@ class Judge:
 
     def _instances(self) -> Objections:
         for server in list(self._cloud.servers.values()):
+            if self._site.waiting and server.uuid == self._site.waiting.instance:
+                continue
             is_wanted = server.uuid in self._cloud.wanted
             hosts = self._cloud.hosts_of(server.uuid)
             states = ("active",) if is_wanted else ("stopped", "deleted")
@@ -139,8 +170,12 @@ class Judge:
 
     # -- 3. Do the views say so?
 
+    def _down(self) -> set[str]:
+        waiting = self._site.waiting
+        return self._cloud.down() | ({waiting.instance} if waiting else set())
+
     def _views(self) -> Objections:
-        summary, down = self._site.view("summary"), len(self._cloud.down())
+        summary, down = self._site.view("summary"), len(self._down())
         for view, count in (("the summary", summary["down"]["instances"]),
                             ("the metric", self._site.metric("masakari_instances_down"))):
             if count != down:
@@ -149,6 +184,8 @@ class Judge:
         if summary["engines"] != engines:
             yield f"{engines} engines run, but the summary says {summary['engines']}"
         tiles = {tile["name"]: tile for segment in summary["segments"] for tile in segment["hosts"]}
+        if self._site.waiting and not tiles.pop(self._site.waiting.host)["missing"]:
+            yield f"{self._site.waiting.host} is down, but is not shown as missing"
         if set(tiles) != {machine.name for machine in self._site.hosts}:
             yield f"the summary has the hosts {', '.join(tiles)}"
             return
@@ -159,7 +196,7 @@ class Judge:
             elif machine.name in self.left_in_place.values():
                 is_true = True  # it is off on purpose, and need not be shown as failed
             else:
-                is_true = is_missing if down else state in ("down", "maintenance")
+                is_true = is_missing if self._cloud.down() else state in ("down", "maintenance")
             if not is_true:
                 yield (f"{machine.name} is {'up' if machine.is_reachable else 'down'}, but is shown"
                        f" as {state}{' (missing)' if is_missing else ''}")
@@ -175,7 +212,7 @@ class Judge:
 
     def _live_view(self) -> Objections:
         listed = {one["uuid"]: one for one in self._site.status("instances")["instances"]}
-        down = self._cloud.down()
+        down = self._down()
         for instance in self._cloud.wanted | set(listed):
             server, shown = self._cloud.servers[instance], listed.get(instance)
             if not shown or (shown["host"], bool(shown["down"])) != (server.host, instance in down):
@@ -184,27 +221,35 @@ class Judge:
 
     # -- 4. Does the runbook lead back to green?
 
+    def _unexpected(self, items: list[Json]) -> list[Json]:
+        """Those that are not about the instance that waits for ever, or about its host."""
+        waiting = self._site.waiting
+        names = [*waiting, self._cloud.servers[waiting.instance].name] if waiting else []
+        return [one for one in items
+                if not any(re.search(rf"\b{name}\b", json.dumps(one)) for name in names)]
+
     def _green(self) -> Objections:
-        summary = self._site.view("summary")
-        for state, count in summary["states"].items():
-            if count and state != "in_service":
-                yield f"{count} hosts are in the state {state}"
-        for finding in self._site.view("findings")["findings"]:
+        summary, waiting = self._site.view("summary"), self._site.waiting
+        tiles = [tile for segment in summary["segments"] for tile in segment["hosts"]]
+        for tile in self._unexpected(tiles):
+            if tile["state"] != "in_service":
+                yield f"{tile['name']} is in the state {tile['state']}"
+        for finding in self._unexpected(self._site.view("findings")["findings"]):
             yield f"the finding {finding['name']} is open: {finding['text']}"
-        for need in summary["needs"]:
+        for need in self._unexpected(summary["needs"]):
             yield f"an operator is needed: {need['title']}"
-        for key in ("pauses", "work", "recoveries"):
+        for key in ("pauses", "work", *([] if waiting else ["recoveries"])):
             if summary[key]:
                 yield f"the summary has {key}: {summary[key]}"
         if not summary["findings_current"]:
             yield "no engine keeps the findings current"
-        if summary["protection"]["state"] != "protected":
+        if summary["protection"]["state"] != "protected" and not waiting:
             yield f"the summary says: {summary['protection']['text']}"
         for name, service in self._cloud.hosts.items():
-            if service.forced_down or not service.enabled:
+            if (service.forced_down or not service.enabled) and not (waiting and name in waiting):
                 yield f"the compute service of {name} is disabled or forced down"
 
     def _doctor(self) -> Objections:
-        for line in self._site.status("doctor"):
+        for line in self._unexpected(self._site.status("doctor")):
             if line["level"].lower() == "problem":
                 yield f"doctor has a problem with {line['subject']}: {line['text']}"

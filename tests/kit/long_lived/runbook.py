@@ -6,7 +6,7 @@ import subprocess
 import time
 import typing
 
-from kit.long_lived.judge import Judge
+from kit.long_lived.judge import Fault, Judge
 from kit.long_lived.machine import ComputeHost
 from kit.long_lived.modes import Mode
 from kit.long_lived.site import CONTROL_SERVICES, Site
@@ -65,9 +65,24 @@ class Runbook:
 
         self._judge.insist("Does the runbook lead back to green?", refusal)
 
-    def confirm_off(self, machine: ComputeHost) -> None:
+    def answer_call(self, machine: ComputeHost, instance: str | None = None) -> None:
+        """Runs the first command that the last message offers for a host, or for its instance."""
+        self._judge.wait_for_call(machine)
+        subject = instance or machine.name
+        command = self._judge.reader.first_command(machine.name, subject)
+        if command is None:
+            raise Fault(f"the call about {machine.name} offers no command for {subject}")
+        if command.startswith("host confirm-off"):
+            self.confirm_off(machine, command)
+        else:
+            self._site.manage(command)
+        waiting = {instance} if instance else set(self._site.cloud.instances_on(machine))
+        self._judge.wait(f"'{command}' to bring the instances back",
+                         lambda: not waiting & self._site.cloud.down())
+
+    def confirm_off(self, machine: ComputeHost, command: str | None = None) -> None:
         """runbooks.md, "Fencing failed"."""
-        self._site.manage(f"host confirm-off {machine.name} --yes")
+        self._site.manage(f"{command or f'host confirm-off {machine.name}'} --yes")
         if self._site.mode is Mode.PACEMAKER:
             self._site.on_member(f"stonith_admin --confirm {machine.name}")
             self.finish_later(AFTER_CONFIRMATION_S, machine.power_on)
@@ -90,10 +105,6 @@ class Runbook:
             self.confirm_off(failed)
         self._judge.wait(f"{failed.name} to be down",
                          lambda: self._site.shown(failed)["state"] == "down")
-
-    def retry_after_freezes(self, instance: str) -> None:
-        """runbooks.md, "Hosts freeze after starting an instance"."""
-        self._site.manage(f"recovery retry {instance}")
 
     @contextlib.contextmanager
     def paused(self) -> typing.Iterator[None]:
@@ -122,6 +133,14 @@ class Runbook:
         self._judge.wait("the running hosts to leave the states suspect and fencing", lambda: all(
             shown["state"] not in ("suspect", "fencing")
             for shown in self._site.view("hosts")["hosts"] if shown["name"] in running))
+
+    def reboot(self, machine: ComputeHost, off_s: float) -> None:
+        """runbooks.md, "Planned work": a host is rebooted with its instances."""
+        self._site.manage(f"host maintenance {machine.name} on")
+        machine.shut_down()
+        self._judge.let_pass(off_s)
+        self.start(machine)
+        self._site.manage(f"host maintenance {machine.name} off")
 
     def retire(self, machine: ComputeHost) -> None:
         """hosts.md, "Retire a host"."""

@@ -36,6 +36,12 @@ class NoAnswer(KitError):
     """A view could not be read."""
 
 
+class Waiting(typing.NamedTuple):
+    """The instance that waits for ever, and its dead host; see waiting.py."""
+    instance: str
+    host: str
+
+
 class Site:
     """`hosts` are the compute hosts, and `controls` the machines with an API and an engine."""
 
@@ -45,6 +51,7 @@ class Site:
         self.timeline = timeline
         self.hosts: list[ComputeHost] = []
         self.retired: list[ComputeHost] = []
+        self.waiting: Waiting | None = None
         self.controls = [Machine(f"ctl{n}", 100 + n, network.CORE_SWITCH, directory, timeline)
                          for n in (1, 2)]
         self.cloud = Cloud(directory / "share", self.controls)

@@ -12,14 +12,14 @@ RESPONSE_S = 80  # until the operator is there; by then each mode has tried to f
 
 
 def wait_for_operator(scene: Scene, *hosts: ComputeHost) -> None:
-    """The instances of failed hosts have to stay down, and the views have to ask for help."""
+    """The instances of failed hosts have to stay down, and the operator has to be called."""
     down = scene.cloud.down()
     scene.judge.let_pass(RESPONSE_S)
     if scene.cloud.down() != down:
         names = " or ".join(machine.name for machine in hosts)
         raise Fault(f"{names} was evacuated without proof that it is off")
-    scene.judge.wait("the views to ask for the operator",
-                     lambda: all(scene.site.shown(machine)["urgent"] for machine in hosts))
+    for machine in hosts:
+        scene.judge.wait_for_call(machine)
 
 
 @event(hosts=1)
@@ -29,7 +29,7 @@ def host_and_bmc_lose_power(scene: Scene) -> None:
     machine.connect_bmc(False)
     machine.cut_power()
     wait_for_operator(scene, machine)
-    scene.runbook.confirm_off(machine)
+    scene.runbook.answer_call(machine)
 
 
 @event(hosts=1)

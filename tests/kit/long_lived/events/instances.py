@@ -52,4 +52,4 @@ def guest_freezes_its_hosts(scene: Scene) -> None:
                      lambda: guest in waiting() and cloud.down() == waiting())
     scene.judge.check_views()
     for instance in waiting():
-        scene.runbook.retry_after_freezes(instance)
+        scene.runbook.answer_call(machine, instance)
