@@ -109,6 +109,11 @@ export const COMMANDS = {
     "segment unfollow": {
         label: "Stop following", rule: "segments:follow", route: "segments/{segment}/unfollow",
         effect: "No new host joins this segment by itself. Its hosts stay." },
+    "instance evacuate": {
+        label: "Evacuate anyway", rule: "instances:evacuate",
+        route: "instances/{instance}/evacuate",
+        effect: "The engine evacuates this instance, although the options leave it on its host.",
+        isDangerous: true, hasPreview: true, sends: ["confirm", "failure_id"] },
     "instance give-up": {
         label: "Give up", rule: "instances:give-up", route: "instances/{instance}/give-up",
         effect: "The engine no longer tries to bring this instance back from its present " +
@@ -205,8 +210,8 @@ export function bodyOf(command, action, values) {
     return {
         ...optionsOf(command, action, values),
         ...action.command === "host maintenance" && { state: action.value },
-        ...command.sends?.includes("confirm") && { confirm: action.host },
-        ...command.sends?.includes("failure_id") && !action.instance &&
+        ...command.sends?.includes("confirm") && { confirm: action.instance ?? action.host },
+        ...command.sends?.includes("failure_id") && (!action.instance || !!action.failure_id) &&
             { failure_id: action.failure_id ?? null },
     };
 }

@@ -64,11 +64,10 @@ class Planned(Post):
         return {**answer, "work": work}
 
 
-class OfHost(Post):
-    """A command that names the failure which the user has seen, so that it acts on no later one.
-    If it `is_dangerous`, the user has to read the API's warning and type the host's name."""
+class MayAsk(Post):
+    """If it `is_dangerous`, the user has to read the API's warning and type the subject's name."""
     is_dangerous = False
-    needs_failure_id = True  # also for a host that has not failed
+    subject = "host"
 
     def get_parser(self, prog_name: str) -> argparse.ArgumentParser:
         parser = super().get_parser(prog_name)
@@ -83,8 +82,13 @@ class OfHost(Post):
         self.app.stderr.flush()
         typed = self.app.stdin.readline().strip()
         if not typed:
-            raise CommandError("nothing was done; type the host's name, or add --yes")
+            raise CommandError(f"nothing was done; type the {self.subject}'s name, or add --yes")
         return str(typed)
+
+
+class OfHost(MayAsk):
+    """A command that names the failure which the user has seen, so that it acts on no later one."""
+    needs_failure_id = True  # also for a host that has not failed
 
     def body(self, arguments: argparse.Namespace) -> Json:
         body = super().body(arguments)
@@ -222,6 +226,22 @@ class InstanceRetry(Post):
 class InstanceCancel(Post):
     """Stop the recovery of an instance"""
     route = "instances/{instance}/cancel"
+
+
+class InstanceEvacuate(MayAsk):
+    """Evacuate an instance that waits on its failed host because of a local disk or an exclusion.
+    It loses the data on its local disks"""
+    route = "instances/{instance}/evacuate"
+    options = (FAILURE_ID, DRY_RUN)
+    is_dangerous = True
+    subject = "instance"
+
+    def body(self, arguments: argparse.Namespace) -> Json:
+        body = super().body(arguments)
+        if not body.get("dry_run"):
+            name = arguments.instance
+            body["confirm"] = name if arguments.yes else self.ask(arguments, name)
+        return body
 
 
 class InstanceGiveUp(Post):

@@ -142,6 +142,7 @@ is_accepted(const MskStepFacts *facts, MskRemedyKind kind)
     case MSK_DO_DRAIN:
     case MSK_DO_RETRY_INSTANCE:
     case MSK_DO_GIVE_UP:
+    case MSK_DO_EVACUATE:
     case MSK_DO_FOLLOW:
     case MSK_DO_UNFOLLOW:
     case MSK_N_REMEDIES:
@@ -281,6 +282,7 @@ say_consequences(GString *text, const MskStepFacts *facts, MskRemedyKind kind)
     case MSK_DO_DRAIN:
     case MSK_DO_RETRY_INSTANCE:
     case MSK_DO_GIVE_UP:
+    case MSK_DO_EVACUATE:
     case MSK_DO_MAKE_ROOM:
     case MSK_DO_FOLLOW:
     case MSK_DO_UNFOLLOW:
@@ -732,6 +734,20 @@ msk_next_steps(const MskStepFacts *facts)
 }
 
 /* ---- the steps of an instance ------------------------------------------------------------ */
+
+/* The options say that the instance is to wait, so this is never the recommended step. */
+void
+msk_next_steps_add_override(GPtrArray *steps, const MskHostRecord *host,
+                            const MskListedInstance *instance)
+{
+    MskNextStep *step = add_step(steps, ALTERNATIVE, msk_remedy(MSK_DO_EVACUATE, instance->uuid),
+                                 "If the instance cannot wait for the repair of its host. Decide "
+                                 "that before the host is powered on.");
+
+    step->consequences = msk_printable(instance->override);
+    step->failure_id = msk_host_failure_id(host);
+    step->is_dangerous = true;
+}
 
 static void
 offer_for_suspect(GPtrArray *steps, const MskInstanceRecord *record, const char *name)

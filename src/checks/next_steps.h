@@ -62,5 +62,9 @@ GPtrArray *msk_next_steps_of_instance(const MskInstanceRecord *record, const Msk
 void msk_next_steps_add_room(GPtrArray *steps, const MskStepFacts *facts,
                              const MskListedInstance *instance);
 
+/** msk_next_steps_add_override: adds `instance evacuate`, for one of MskDownHost.overridable. */
+void msk_next_steps_add_override(GPtrArray *steps, const MskHostRecord *host,
+                                 const MskListedInstance *instance);
+
 /** msk_next_step_text: Returns: (transfer full) one paragraph, which ends with the command line. */
 char *msk_next_step_text(const MskNextStep *self);

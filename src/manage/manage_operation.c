@@ -228,7 +228,8 @@ static bool
 run_until_timeout(MskCommandCall *call, MskOperation *op, json_t *arguments, GError **error)
 {
     const char *timeout = msk_command_option(call, "--timeout", NULL);
-    bool asks = has_option(call->command, "--yes") && !msk_command_flag(call, "--yes");
+    bool asks = has_option(call->command, "--yes") && !msk_command_flag(call, "--yes") &&
+                !json_is_true(json_object_get(arguments, "dry_run"));
     int64_t limit_us = 0;
     int64_t began_us = msk_now_us();
     g_autofree char *said = NULL;
@@ -281,6 +282,9 @@ msk_manage_operate(MskCommandCall *call, GError **error)
                    (op.work == NULL || op.result == MSK_OPERATION_DRY_RUN ||
                     msk_command_flag(call, "--no-wait") || follow(&op, &unwritten, error));
 
+    if (is_done && !is_json && op.result == MSK_OPERATION_DRY_RUN && op.warning != NULL) {
+        print_message(op.warning, &unwritten);
+    }
     if (!is_done && is_json) {
         msk_operation_explain(&op, error);
     } else if (is_json) {

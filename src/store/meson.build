@@ -13,7 +13,7 @@ foreach kind, own_steps : {
              '0027-sources', '0028-observations', '0029-power', '0030-identities',
              '0031-stranded', '0032-homes', '0033-advice', '0034-start-queue',
              '0035-device-power',
-             '0036-isolation', '0037-fault-forecasts', '0038-uplinks'],
+             '0036-isolation', '0037-fault-forecasts', '0038-uplinks', '0039-overrides'],
   'mariadb': ['0007-writers', '0008-guests', '0009-indexes', '0010-states', '0011-converted',
               '0012-down-instances', '0013-records', '0014-placements', '0015-work',
               '0016-storage', '0017-monitors', '0018-findings', '0019-devices',
@@ -22,7 +22,7 @@ foreach kind, own_steps : {
               '0029-observations', '0030-power', '0031-identities',
               '0032-stranded', '0033-homes', '0034-advice', '0035-start-queue',
               '0036-device-power',
-              '0037-isolation', '0038-fault-forecasts', '0039-uplinks'],
+              '0037-isolation', '0038-fault-forecasts', '0039-uplinks', '0040-overrides'],
 }
   steps = []
   foreach step : common_steps + own_steps

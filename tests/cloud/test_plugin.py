@@ -153,6 +153,24 @@ def test_a_dead_host_is_confirmed_off_with_the_real_client(client, site, ha):
     assert ha(step[1])["result"] == "done"
 
 
+def test_an_excluded_instance_is_evacuated_after_a_question(site, ha):
+    guest = site.nova.boot("cmp1", "amphora", metadata={"HA_Exclude": "True"})
+    site.engine()
+    site.rest.token = site.services.token("monitor", "monitor", "cmp1")
+    site.nova.kill_host("cmp1", ago_s=90)
+    site.report()
+    incident, = wait_until(lambda: ha("incident list"), 60, "the incident", 0.2)
+    line = wait_until(lambda: re.search(
+        r"openstack ha (instance evacuate \S+ --failure-id \S+)",
+        ha(f"incident show {incident['id']}", table=True)), 60, "its step", 0.2)[1]
+    with pytest.raises(CommandError, match="type the instance's name"):
+        ha(line)
+    assert site.nova.evacuations(guest) == []
+
+    assert ha(line, io.StringIO("amphora\n"))["result"] == "done"
+    wait_until(lambda: site.nova.evacuations(guest) == ["done"], 60, "the evacuation", 0.2)
+
+
 def test_lists_follow_pages_and_have_their_columns(site, ha, commands):
     site.nova.boot("cmp1", "web\x1b[2J", has_image=True)
     for line in ("instance list", "what-if cmp1"):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The pages of room and instances, and the button that makes room."""
+"""The pages of room and instances, and the buttons for an instance that waits."""
 import pytest
 
 from console.cloud import Cloud
@@ -56,3 +56,15 @@ def test_a_button_makes_room(tab, cloud):
     take_step(tab, "Make room", "Make room: db", "from cmp2 to cmp3", "--proposal")
     tab.wait_text(".instances tr", "db", "running", "evacuated to cmp2")
     assert cloud.nova.servers[cloud.servers["web"]].host == "cmp3"
+
+
+@pytest.mark.full
+def test_a_button_evacuates_an_excluded_instance(tab, cloud):
+    cloud.nova.boot("cmp1", "amphora", ram=256, metadata={"HA_Exclude": "True"})
+    tab.open(cloud.url, cloud.token)
+    cloud.check_in("cmp1", interval=1)
+    cloud.nova.kill_host("cmp1", ago_s=90)
+    cloud.site.post("COMPUTE_HOST", "cmp1", {**HOST_GONE, "fenced": True})
+    tab.show("incident", host="cmp1")
+    take_step(tab, "Evacuate anyway", "Instance amphora", "meant to stay", confirm="amphora")
+    tab.wait_text(".instances tr", "amphora", "running", "evacuated to")

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "engine/failure/operator_commands.h"
+#include "engine/failure/override_command.h"
 #include "engine/loop/backends.h"
 #include "engine/planned/work_commands.h"
 #include "facts.h"
@@ -306,6 +307,28 @@ sim_order_for_server(const SimServer *server, MskWorkKind kind)
     request.uuid = server->uuid;
     request.kind = kind;
     bool done = run(name, order_for_server, server->host);
+
+    request.uuid = NULL;
+    return done;
+}
+
+static bool
+evacuate(const MskOperator *who, G_GNUC_UNUSED const MskHostRecord *status, GError **error)
+{
+    g_auto(MskStrandedInstance) found = {0};
+
+    return msk_find_stranded_instance(who, request.uuid, &found, error) &&
+           msk_override_exclusion(who, &found, false, error);
+}
+
+bool
+sim_override_exclusion(const SimServer *server)
+{
+    g_autofree char *name = g_strdup_printf("instance evacuate %s on", server->uuid);
+
+    g_assert_null(request.uuid);
+    request.uuid = server->uuid;
+    bool done = run(name, evacuate, server->host);
 
     request.uuid = NULL;
     return done;

@@ -183,6 +183,8 @@ void sim_choose(const char *word);
 void sim_record_as_blocklisted(const SimHost *host);
 /** sim_restore_work: the row of its last work is written back later, as from a backup. */
 void sim_restore_work(const SimHost *host, int64_t after_us);
+/** sim_override_exclusion: `instance evacuate`. */
+bool sim_override_exclusion(const SimServer *server);
 /** sim_order_for_server: `instance stop`, `start`, `move` or `make-room`. */
 bool sim_order_for_server(const SimServer *server, MskWorkKind kind);
 bool sim_move_back(const SimHost *host); /* host return --move-back */

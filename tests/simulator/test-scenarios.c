@@ -637,6 +637,18 @@ give_up(const char *name, bool is_refused)
     }
 }
 
+/* @words: <server> [refused <words of the refusal>...] */
+static void
+evacuate(char **words)
+{
+    bool is_done = sim_override_exclusion(sim_find_server(words[0]));
+    g_autofree char *wanted = words[1] != NULL ? g_strjoinv(" ", words + 2) : NULL;
+
+    if (is_done != (wanted == NULL) || (!is_done && strstr(sim_last_refusal(), wanted) == NULL)) {
+        sim_fail("the evacuation of %s is %s", words[0], is_done ? "accepted" : sim_last_refusal());
+    }
+}
+
 static void
 cancel_restart(const char *name)
 {
@@ -702,6 +714,8 @@ run_command(char **words)
         sim_resume();
     } else if (strcmp(words[0], "give-up") == 0) {
         give_up(words[1], words[2] != NULL);
+    } else if (strcmp(words[0], "evacuate") == 0) {
+        evacuate(words + 1);
     } else if (strcmp(words[0], "cancel-restart") == 0) {
         cancel_restart(words[1]);
     } else if (strcmp(words[0], "retry-suspect") == 0) {

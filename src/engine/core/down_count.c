@@ -2,6 +2,7 @@
 #include "engine/core/down_count.h"
 
 #include "engine/host/liveness.h"
+#include "engine/host/override.h"
 #include "engine/host/wait.h"
 #include "store/records/event_rows.h"
 #include "store/records/storage_reports.h"
@@ -15,6 +16,7 @@ free_host(void *data)
     MskDownHost *self = data;
 
     g_ptr_array_unref(self->instances);
+    g_ptr_array_unref(self->overridable);
     msk_stranded_list_free(self->stored);
     g_free(self);
 }
@@ -51,6 +53,7 @@ add_host(MskDownList *self, const char *uuid)
     if (host == NULL) {
         host = g_new0(MskDownHost, 1);
         host->instances = g_ptr_array_new();
+        host->overridable = g_ptr_array_new();
         g_hash_table_insert(self->hosts, g_strdup(uuid), host);
     }
     return host;
@@ -226,6 +229,30 @@ follow_evacuation(const MskHostRecord *host, const GPtrArray *events, GPtrArray 
     }
 }
 
+/* An instance that may still run needs no evacuation. */
+static bool
+list_overridable(MskDownHost *host, MskStore *store, const MskHostRecord *record, GError **error)
+{
+    MskRecordTime power_on_at = {0};
+
+    for (unsigned i = 0; host->stored != NULL && i < host->stored->instances->len; i++) {
+        MskListedInstance *one = g_ptr_array_index(host->stored->instances, i);
+
+        if (one->override != NULL && one->should_run && host->condition == MSK_IS_DOWN &&
+            !msk_host_overrides(record, one->uuid)) {
+            g_ptr_array_add(host->overridable, one);
+        }
+    }
+    if (host->overridable->len > 0 &&
+        msk_store_last_power_on(store, record->host->uuid, &power_on_at, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    if (!msk_check_override(record, power_on_at, NULL)) {
+        g_ptr_array_set_size(host->overridable, 0);
+    }
+    return true;
+}
+
 /* @live: (transfer full) (nullable) */
 static bool
 read_host(MskDownList *self, MskStore *store, const MskHostRecord *record, GPtrArray *live,
@@ -268,7 +295,7 @@ read_host(MskDownList *self, MskStore *store, const MskHostRecord *record, GPtrA
     for (unsigned i = 0; uuids != NULL && i < uuids->len; i++) {
         add_stranded(self, record, g_ptr_array_index(uuids, i));
     }
-    return true;
+    return list_overridable(host, store, record, error);
 }
 
 /* The last forecast says about how many instances a host has, and that a drained one has none. */

@@ -50,6 +50,8 @@ typedef struct {
     unsigned n_estimated;    /* of those, by the last forecast */
     MskCondition condition;  /* of the instances that it strands */
     MskStrandedList *stored; /* (nullable) the engine's list from its present failure */
+    /* MskListedInstance: those of that list to which `instance evacuate` applies now. */
+    GPtrArray *overridable;
 } MskDownHost;
 
 typedef struct {

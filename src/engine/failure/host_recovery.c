@@ -9,6 +9,7 @@
 #include "engine/failure/gatekeeper.h"
 #include "engine/failure/host_fencing.h"
 #include "engine/failure/observer_watch.h"
+#include "engine/failure/override_command.h"
 #include "engine/failure/servicing.h"
 #include "engine/host/next_step.h"
 #include "engine/move/move_order.h"
@@ -105,10 +106,12 @@ msk_end_host_attempt(MskRecordChange *change, void *data)
     }
     /* A failure that has begun since the host was found alive does not wait. */
     bool is_new_failure = recovery->has_found_it_alive && !msk_host_is_alive(record);
-    /* Nor do open moves whose target may have been proven off meanwhile; see follow_proof(). */
-    bool has_new_proof = record->has_open_moves && !msk_attempts_are_over(&record->attempts) &&
-                         msk_is_later(record->attempts.next, recovery->began_at) &&
-                         !msk_is_later(record->attempts.next, change->now);
+    /* Nor do open moves whose target may have been proven off meanwhile (see follow_proof()), nor
+     * an override that has come during this attempt. */
+    bool is_due_again = (record->has_open_moves || record->wish.overrides != NULL) &&
+                        !msk_attempts_are_over(&record->attempts) &&
+                        msk_is_later(record->attempts.next, recovery->began_at) &&
+                        !msk_is_later(record->attempts.next, change->now);
 
     record->failure = g_strdup(recovery->message);
     msk_attempts_note_end(&record->attempts, recovery, change->now);
@@ -116,7 +119,7 @@ msk_end_host_attempt(MskRecordChange *change, void *data)
         record->attempts.next = (MskRecordTime){0};
     } else if (msk_host_keeps_instances(record) && recovery->status == MSK_NOTIFICATION_FAILED) {
         record->attempts.next = MSK_NEVER_AGAIN;
-    } else if (has_new_proof) {
+    } else if (is_due_again) {
         record->attempts.next = change->now;
     } else if (record->has_open_moves && record->attempts.n_failed > 1 &&
                !msk_attempts_are_over(&record->attempts)) {
@@ -445,8 +448,9 @@ typedef struct {
     /* Of EVACUATED. */
     bool has_open_moves;
     bool keeps_instances;
-    bool powers_on;      /* for those */
-    const char *failure; /* (nullable) why some can never move */
+    bool powers_on;             /* for those */
+    const char *failure;        /* (nullable) why some can never move */
+    const GPtrArray *instances; /* (nullable) MskInstance: as the attempt has listed them */
 } Ending;
 
 static bool
@@ -455,8 +459,10 @@ store_ending(MskRecordChange *change, void *data)
     const Ending *ending = data;
     MskHostRecord *record = change->host;
 
-    /* A host that is returning has been seen alive since, and may have instances again. */
-    if (record->state != MSK_HOST_RETURNING) {
+    /* A host that is returning has been seen alive since, and may have instances again. One whose
+     * override has come too late for this attempt stays as it is, and gets the next at once. */
+    if (record->state != MSK_HOST_RETURNING &&
+        !msk_has_missed_override(record, ending->instances)) {
         (void) msk_host_apply(change, ending->input, ending->cause);
     }
     /* The attempt may be cancelled during its last hooks. */
@@ -536,7 +542,8 @@ store_down(MskEvacuation *self, const char *cause, const char *failure)
                      .has_open_moves = self->recovery->has_open_moves,
                      .keeps_instances = keeps_instances,
                      .powers_on = to_power_on != NULL,
-                     .failure = failure};
+                     .failure = failure,
+                     .instances = self->instances};
     const MskRecordScope scope = {.host_uuid = self->recovery->host->uuid,
                                   .with_work = ending.powers_on};
 

@@ -21,6 +21,7 @@ static const MskRemedyType types[MSK_N_REMEDIES] = {
     [MSK_DO_RETRY_INSTANCE] = {"recovery retry", "Retry now", .subject = MSK_FOR_INSTANCE},
     [MSK_DO_GIVE_UP] = {"instance give-up", "Give up", .subject = MSK_FOR_INSTANCE},
     [MSK_DO_MAKE_ROOM] = {"instance make-room", "Make room", .subject = MSK_FOR_INSTANCE},
+    [MSK_DO_EVACUATE] = {"instance evacuate", "Evacuate anyway", .subject = MSK_FOR_INSTANCE},
     [MSK_DO_PAUSE] = {"recovery pause", "Pause recovery", .subject = MSK_FOR_SEGMENT_OR_ALL},
     [MSK_DO_RESUME] = {"recovery resume", "Resume recovery", .subject = MSK_FOR_SEGMENT_OR_ALL},
     [MSK_DO_FOLLOW] = {"segment follow", "Follow Nova", .subject = MSK_FOR_SEGMENT},

@@ -21,9 +21,10 @@ typedef enum {
     MSK_DO_END_MAINTENANCE,
     MSK_DO_FORGET_REBOOT,
     MSK_DO_DRAIN,
-    MSK_DO_RETRY_INSTANCE, /* these three: an instance's UUID */
+    MSK_DO_RETRY_INSTANCE, /* these four: an instance's UUID */
     MSK_DO_GIVE_UP,
     MSK_DO_MAKE_ROOM,
+    MSK_DO_EVACUATE,
     MSK_DO_PAUSE, /* these two: a segment's name, or NULL for all hosts */
     MSK_DO_RESUME,
     MSK_DO_FOLLOW, /* these two: a segment's name */

@@ -11,6 +11,7 @@
 #include "engine/nova/survey_volumes.h"
 #include "engine/plan/instance_rules.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/host_states.h"
 
 /* Returns: how many of its last actions are evacuations, without the one that has brought it to its
  * host. If its actions do not tell, any evacuation from its host counts as one: it is better
@@ -94,6 +95,39 @@ new_instances(void)
     return g_ptr_array_new_with_free_func((GDestroyNotify) msk_instance_free);
 }
 
+/* Returns: (transfer full) (nullable) (element-type MskHostRecord) NULL if the database fails. The
+ * instances then count as excluded, and msk_has_missed_override() gets them another attempt. */
+static GPtrArray *
+read_overrides(const MskRecoveryContext *context)
+{
+    GPtrArray *hosts = NULL;
+
+    return context->store != NULL &&
+                   msk_store_hosts_with_overrides(context->store, &hosts, NULL) == MSK_STORE_DONE
+               ? hosts
+               : NULL;
+}
+
+/* @hosts: (nullable) of read_overrides(). */
+static void
+apply_overrides(const MskInstanceRules *rules, const GPtrArray *hosts, const char *host,
+                MskInstance *instance)
+{
+    for (unsigned i = 0; hosts != NULL && i < hosts->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(hosts, i);
+
+        if (g_str_equal(record->host->name, host) && msk_host_overrides(record, instance->uuid)) {
+            msk_instance_override(rules, instance);
+        }
+    }
+}
+
+static gboolean
+is_excluded(const void *instance, G_GNUC_UNUSED const void *unused)
+{
+    return msk_instance_is_excluded(instance);
+}
+
 /* The two lists of a host, which are read side by side. */
 typedef struct {
     MskCompute *compute;
@@ -169,6 +203,14 @@ msk_nova_instances(const MskRecoveryContext *context, MskComputeCall *call, cons
 
         g_ptr_array_add(instances, new_instance(&rules, record, n_failed_moves));
     }
+    g_autoptr(GPtrArray) overrides =
+        g_ptr_array_find_with_equal_func(instances, NULL, is_excluded, NULL)
+            ? read_overrides(context)
+            : NULL;
+
+    for (unsigned i = 0; i < instances->len; i++) {
+        apply_overrides(&rules, overrides, host, g_ptr_array_index(instances, i));
+    }
     return instances;
 }
 
@@ -178,6 +220,7 @@ msk_nova_list_all_instances(const MskRecoveryContext *context, MskSurvey *survey
     g_auto(MskInstanceRules) rules = msk_instance_rules(context->settings);
     g_autoptr(GPtrArray) servers =
         msk_compute_list_servers(context->compute, &survey->call, NULL, error);
+    g_autoptr(GPtrArray) overrides = read_overrides(context);
 
     for (unsigned i = servers != NULL ? servers->len : 0; i > 0; i--) {
         const MskServer *server = g_ptr_array_index(servers, i - 1);
@@ -193,8 +236,10 @@ msk_nova_list_all_instances(const MskRecoveryContext *context, MskSurvey *survey
                 server->vm_state == MSK_VM_ERROR && rules.host.ignore_error_instances
                     ? count_last_evacuations(context->compute, &survey->call, record)
                     : 0;
+            MskInstance *instance = new_instance(&rules, record, n_failed_moves);
 
-            g_ptr_array_add(host->instances, new_instance(&rules, record, n_failed_moves));
+            apply_overrides(&rules, overrides, host->name, instance);
+            g_ptr_array_add(host->instances, instance);
         }
     }
     return servers != NULL;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/number.h"
+#include "base/text.h"
 #include "engine/plan/near_misses.h"
 
 static GPtrArray *
@@ -214,13 +215,55 @@ msk_instance_rules_apply(const MskInstanceRules *self, const MskServer *server,
     read_numbers(self, server, instance);
     MskReason exclusion = find_exclusion(self, server, instance);
 
+    if (instance->error == MSK_IN_ERROR && self->host.ignore_error_instances) {
+        instance->obstacle = MSK_REASON_IN_ERROR;
+    }
+    instance->obstacle_if_overridden = instance->obstacle;
     if (exclusion != MSK_REASON_NONE) {
         instance->obstacle = exclusion;
     } else if (!instance->is_marked && !self->host.evacuate_all_instances) {
         instance->obstacle = MSK_REASON_NOT_MARKED;
-    } else if (instance->error == MSK_IN_ERROR && self->host.ignore_error_instances) {
-        instance->obstacle = MSK_REASON_IN_ERROR;
     }
+}
+
+bool
+msk_instance_is_excluded(const MskInstance *instance)
+{
+    MskReason obstacle = instance->obstacle;
+
+    return obstacle == MSK_REASON_EXCLUDED_METADATA || obstacle == MSK_REASON_EXCLUDED_PROJECT ||
+           obstacle == MSK_REASON_EXCLUDED_FLAVOR || obstacle == MSK_REASON_LEFT_WITH_DISK ||
+           obstacle == MSK_REASON_NOT_MARKED;
+}
+
+void
+msk_instance_override(const MskInstanceRules *rules, MskInstance *instance)
+{
+    instance->obstacle = instance->obstacle_if_overridden;
+    instance->is_marked = instance->is_marked || !rules->host.evacuate_all_instances;
+}
+
+char *
+msk_describe_override(const MskInstance *instance)
+{
+    static const char *const losses[] = {
+        [MSK_DISK_KEPT] = "keeps its disks.",
+        [MSK_DISK_FROM_IMAGE] = "loses all data on its local disks: Nova builds its root disk anew "
+                                "from its image. Its volumes are kept.",
+        [MSK_DISK_EPHEMERAL] = "loses all data on its ephemeral disk. Its volumes are kept.",
+    };
+    g_autofree char *name = msk_quoted(instance->name != NULL ? instance->name : instance->uuid);
+    GString *text = g_string_new(NULL);
+
+    g_string_printf(text, "Instance %s %s", name, losses[instance->disk_loss]);
+    if (instance->obstacle != MSK_REASON_LEFT_WITH_DISK) {
+        g_string_append_printf(text, " It was meant to stay: %s.",
+                               msk_reason_type(instance->obstacle)->text);
+    }
+    if (!instance->should_run) {
+        g_string_append(text, " It is stopped, and stays so.");
+    }
+    return g_string_free(text, FALSE);
 }
 
 bool

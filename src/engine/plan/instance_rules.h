@@ -46,6 +46,16 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskInstanceRules, msk_instance_rules_clear)
 void msk_instance_rules_apply(const MskInstanceRules *self, const MskServer *server,
                               MskInstance *instance);
 
+/** msk_instance_is_excluded: whether the options or its metadata leave it on a failed host. */
+bool msk_instance_is_excluded(const MskInstance *instance);
+
+/** msk_instance_override: undoes that, for engine/host/override.h. */
+void msk_instance_override(const MskInstanceRules *rules, MskInstance *instance);
+
+/** msk_describe_override: Returns: (transfer full) sentences on what an excluded instance loses if
+ *  it is evacuated. */
+char *msk_describe_override(const MskInstance *instance);
+
 /** msk_instance_rules_is_shared: whether @path is in, or below, [host_failure]
  *  shared_storage_paths. */
 bool msk_instance_rules_is_shared(const MskInstanceRules *self, const char *path);

@@ -65,10 +65,11 @@ typedef struct MskInstance {
     char *bad_metadata; /* (nullable) the keys whose values cannot be read, and are ignored */
     char *near_misses;  /* (nullable) see near_misses.h */
 
-    MskReason obstacle;    /* it is never moved */
-    MskReason doubt;       /* its move may fail, whatever the room */
-    bool is_leaving;       /* it is on its way to another host, or is being deleted */
-    int64_t changed_us;    /* when Nova's record of it has changed last; or 0 */
+    MskReason obstacle;               /* it is never moved */
+    MskReason obstacle_if_overridden; /* see msk_instance_override() */
+    MskReason doubt;                  /* its move may fail, whatever the room */
+    bool is_leaving;                  /* it is on its way to another host, or is being deleted */
+    int64_t changed_us;               /* when Nova's record of it has changed last; or 0 */
     bool is_held;          /* its records forbid its move for now, so the plan leaves it out */
     unsigned n_setbacks;   /* repeated failures of its moves, whose reason the plan does not see */
     MskAmounts needs;      /* on its new host */

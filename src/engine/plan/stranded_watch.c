@@ -6,6 +6,7 @@
 #include "engine/core/records.h"
 #include "engine/host/liveness.h"
 #include "engine/plan/forecast.h"
+#include "engine/plan/instance_rules.h"
 #include "engine/plan/room_survey.h"
 #include "engine/settings/time_limits.h"
 
@@ -102,6 +103,10 @@ store_list(Run *self, const MskHostRecord *host, GPtrArray *instances, GHashTabl
         one->project = g_strdup(instance->project);
         one->should_run = instance->should_run;
         one->loses_disk = msk_instance_loses_disk(instance);
+        if (context->host_backend->chooses_targets && msk_instance_is_excluded(instance) &&
+            instance->obstacle_if_overridden == MSK_REASON_NONE) {
+            one->override = msk_describe_override(instance);
+        }
         if (verdict != NULL) {
             add_verdict(one, verdict);
             one->proposal = g_hash_table_lookup(self->proposals, instance->uuid);

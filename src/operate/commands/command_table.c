@@ -302,6 +302,21 @@ const MskOperationType msk_operation_types[] = {
                 {.path = "instances/{uuid}/cancel", .subject = "instance"},
                 {.path = "notifications/{uuid}/cancel", .subject = "notification"}}},
 
+    {.line = {.name = "instance evacuate",
+              .arguments = {"INSTANCE"},
+              .options = {{"--yes", "Do not ask for confirmation"}, DRY_RUN, REASON, JSON},
+              .summary = "Evacuate an instance that is excluded, or has a local disk",
+              .help =
+                  "It applies only with Nova, and only until the power-on of the failed host is "
+                  "ordered. WARNING: the instance loses the data on its local disks. The "
+                  "command says what is lost, and asks first.",
+              .example = "db1"},
+     .run = msk_operate_instance_evacuate,
+     .rule = "masakari_c:instances:evacuate",
+     .rule_text = "Evacuate an excluded instance, which loses the data on its local disks.",
+     .routes = {{.path = "instances/{uuid}/evacuate",
+                 .subject = "instance",
+                 .keys = {{"failure_id", MSK_KEY_TEXT}}}}},
     {.line = {.name = "instance give-up",
               .arguments = {"INSTANCE"},
               .options = {REASON, JSON},

@@ -68,6 +68,7 @@ bool msk_operation_say_stays_out(MskOperation *op, const MskHost *removed, GErro
 /* host_commands.c */
 bool msk_operate_host_fence(MskOperation *op, GError **error);
 bool msk_operate_host_confirm_off(MskOperation *op, GError **error);
+bool msk_operate_instance_evacuate(MskOperation *op, GError **error);
 bool msk_operate_instance_give_up(MskOperation *op, GError **error);
 bool msk_operate_recovery_pause(MskOperation *op, GError **error);
 bool msk_operate_recovery_resume(MskOperation *op, GError **error);

@@ -9,6 +9,8 @@
 #include "base/text.h"
 #include "checks/host_advice.h"
 #include "engine/failure/host_fencing.h"
+#include "engine/failure/override_command.h"
+#include "engine/plan/instance_rules.h"
 #include "engine/settings/time_limits.h"
 #include "fence/device_check.h"
 #include "operate/commands/delegation.h"
@@ -401,6 +403,47 @@ msk_operate_recovery_release(MskOperation *op, GError **error)
         }
     }
     return true;
+}
+
+static bool
+check_instance_confirmed(const MskOperation *op, const MskInstance *instance, GError **error)
+{
+    const char *confirmed = msk_operation_text(op, "confirm", NULL);
+
+    if (confirmed != NULL && g_strcmp0(confirmed, instance->name) != 0 &&
+        g_ascii_strcasecmp(confirmed, instance->uuid) != 0) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_INVALID,
+                    "the confirmation is neither the name nor the UUID of instance %s; nothing was "
+                    "changed",
+                    instance->uuid);
+        return false;
+    }
+    return true;
+}
+
+bool
+msk_operate_instance_evacuate(MskOperation *op, GError **error)
+{
+    MskOperator who;
+    g_auto(MskStrandedInstance) found = {0};
+
+    if (!msk_operation_open_backend(op, &who, error) ||
+        !msk_find_stranded_instance(&who, msk_operation_text(op, "instance", ""), &found, error) ||
+        !check_instance_confirmed(op, found.instance, error) ||
+        !msk_override_exclusion(&who, &found, msk_operation_flag(op, "dry_run"), error)) {
+        return false;
+    }
+    const MskHost *host = found.host->host;
+    g_autofree char *loss = msk_describe_override(found.instance);
+
+    if (msk_operation_warn(op,
+                           "%s Host %s passes the gates first, so the engine may fence it again.",
+                           loss, host->name)) {
+        return true;
+    }
+    msk_operation_say(op, "%s It is evacuated as soon as the gates of host %s are open.", loss,
+                      host->name);
+    return say_outlook(op, host, error);
 }
 
 bool

@@ -214,6 +214,23 @@ add_proposals(const MskIncidentHost *self, const MskIncidentSources *sources,
     }
 }
 
+/* @overridable: (element-type MskListedInstance) */
+static void
+add_overrides(const MskIncidentHost *self, const GPtrArray *overridable)
+{
+    for (unsigned i = 0; i < overridable->len; i++) {
+        const MskListedInstance *listed = g_ptr_array_index(overridable, i);
+
+        for (unsigned k = 0; k < self->instances->len; k++) {
+            const MskIncidentInstance *one = g_ptr_array_index(self->instances, k);
+
+            if (g_str_equal(one->uuid, listed->uuid)) {
+                msk_next_steps_add_override(one->steps, self->record, listed);
+            }
+        }
+    }
+}
+
 static bool
 read_steps(MskIncidentHost *self, const MskIncidentHostFacts *facts,
            const MskIncidentSources *sources, GError **error)
@@ -235,6 +252,9 @@ read_steps(MskIncidentHost *self, const MskIncidentHostFacts *facts,
 
     if (facts->down != NULL && facts->down->stored != NULL) {
         add_proposals(self, sources, facts->down->stored, &known);
+    }
+    if (facts->down != NULL && !known.overview->of_observer) {
+        add_overrides(self, facts->down->overridable);
     }
     g_ptr_array_unref(self->steps);
     self->steps = list_steps(self, known, origins, sources->history->down);

@@ -114,6 +114,35 @@ add_down(GString *out, const MskHostsView *self, const GPtrArray *rows)
     }
 }
 
+static void
+add_overridable(GString *out, const MskHostsView *self, const MskHostRecord *status)
+{
+    const MskDownHost *down = msk_down_list_host(self->history->down, status->host->uuid);
+    g_auto(MskNames) names = {0};
+
+    if (down == NULL || down->overridable->len == 0 || self->overview.of_observer) {
+        return;
+    }
+    const MskListedInstance *first = g_ptr_array_index(down->overridable, 0);
+
+    for (unsigned i = 0; i < down->overridable->len; i++) {
+        const MskListedInstance *one = g_ptr_array_index(down->overridable, i);
+
+        msk_names_add_name(&names, one->name != NULL ? one->name : one->uuid);
+    }
+    g_autofree char *line =
+        msk_remedy_line(MSK_DO_EVACUATE, names.n == 1 ? first->uuid : "INSTANCE");
+    g_autofree char *command = msk_printable(line);
+    g_autofree char *text = g_strconcat(
+        msk_names_text(&names),
+        ": not evacuated, by the options. If an instance cannot wait for the host, and may lose "
+        "the data on its local disks, run:",
+        NULL);
+
+    msk_append_detail(out, "excluded", text);
+    g_string_append_printf(out, "               %s\n", command); /* never wrapped */
+}
+
 /* @last_remedy: (inout) (nullable) many hosts can have the same finding. */
 static void
 add_findings(GString *out, const GPtrArray *findings, const char **last_remedy)
@@ -223,6 +252,7 @@ add_hosts(GString *out, const MskHostsView *self)
         msk_append_detail(out, "storage", storage);
         add_details(out, self, status, &last_wait);
         add_down(out, self, g_hash_table_lookup(self->down, status->host->uuid));
+        add_overridable(out, self, status);
         if (self->is_chosen) {
             json_auto_t *faults = msk_hosts_view_faults(self, status);
 

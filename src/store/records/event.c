@@ -53,6 +53,10 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
     [MSK_EVENT_RELEASED] = {"released",
                             "{user} released host {host} from the storm, storage and rate gates",
                             NO_TASK, 0},
+    [MSK_EVENT_EXCLUSION_OVERRIDDEN] = {"exclusion_overridden",
+                                        "{user} asked for instance {instance} to be evacuated from "
+                                        "host {host}, although it was meant to stay: {exclusion}",
+                                        NO_TASK, 0},
     [MSK_EVENT_PAUSED] = {"paused", "{user} paused the recovery of {scope} {until}", NO_TASK, 0},
     [MSK_EVENT_RESUMED] = {"resumed", "{user} resumed the recovery of {scope}", NO_TASK, 0},
     [MSK_EVENT_COMMAND] = {"command", "{user} ran: masakari-manage {command}", NO_TASK, 0},

@@ -96,15 +96,36 @@ msk_host_is_no_target(const MskHostRecord *self)
            self->storage.blocked_at.us != 0;
 }
 
-bool
-msk_host_outage_hit(const MskHostRecord *self, const char *instance_uuid)
+/* @list: (nullable) */
+static bool
+is_listed(const char *list, const char *instance_uuid)
 {
-    if (self->storage.instances == NULL) {
+    if (list == NULL) {
         return false;
     }
     g_autofree char *word = g_strconcat(" ", instance_uuid, " ", NULL);
 
-    return strcasestr(self->storage.instances, word) != NULL;
+    return strcasestr(list, word) != NULL;
+}
+
+bool
+msk_host_outage_hit(const MskHostRecord *self, const char *instance_uuid)
+{
+    return is_listed(self->storage.instances, instance_uuid);
+}
+
+bool
+msk_host_overrides(const MskHostRecord *self, const char *instance_uuid)
+{
+    return is_listed(self->wish.overrides, instance_uuid);
+}
+
+void
+msk_host_record_add_override(MskHostRecord *self, const char *instance_uuid)
+{
+    g_autofree char *before = self->wish.overrides;
+
+    self->wish.overrides = g_strconcat(before != NULL ? before : " ", instance_uuid, " ", NULL);
 }
 
 bool
@@ -119,6 +140,7 @@ msk_host_record_cancel(MskHostRecord *self)
     self->wish.is_cancelled = true;
     self->wish.fence = MSK_FENCE_BY_RULES;
     self->wish.cancelled_outage = self->storage.lost_at;
+    g_clear_pointer(&self->wish.overrides, g_free);
 }
 
 MskLossWish
@@ -225,6 +247,10 @@ void
 msk_host_record_enter(MskHostRecord *self, MskHostState state, const char *cause, MskRecordTime now)
 {
     self->state = state;
+    /* The operator has accepted the loss of a disk for this evacuation only. */
+    if (!msk_host_state_is_failed(state) || state == MSK_HOST_DOWN) {
+        g_clear_pointer(&self->wish.overrides, g_free);
+    }
     if (!self->wish.maintenance) {
         set_cause(self, cause, now);
     }
@@ -289,6 +315,7 @@ msk_host_record_forget_failure(MskHostRecord *self)
     bool is_in_storm = msk_host_stays_in_storm(self);
 
     msk_host_record_forget_proof(self);
+    g_clear_pointer(&self->wish.overrides, g_free);
     self->storage.is_cause = false;
     self->evidence = (MskHostEvidence){.is_in_storm = is_in_storm,
                                        .failed_in_service_at = self->evidence.failed_in_service_at,
@@ -316,6 +343,7 @@ msk_host_record_copy(const MskHostRecord *self)
     MskHostRecord *copy = g_memdup2(self, sizeof *self);
 
     copy->host = msk_host_copy(self->host);
+    copy->wish.overrides = g_strdup(self->wish.overrides);
     copy->evidence.proof_kind = g_strdup(self->evidence.proof_kind);
     copy->evidence.proof_source = g_strdup(self->evidence.proof_source);
     copy->power.lost_with = g_strdup(self->power.lost_with);
@@ -341,6 +369,7 @@ msk_host_record_free(MskHostRecord *self)
     }
     msk_host_free(self->host);
     msk_host_record_forget_proof(self);
+    g_free(self->wish.overrides);
     g_free(self->power.lost_with);
     g_free(self->power.victim);
     g_free(self->storage.problem);

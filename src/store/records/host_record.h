@@ -40,6 +40,9 @@ typedef struct {
     bool is_cancelled;
     bool is_released;               /* from the storm, storage and rate gates */
     MskRecordTime cancelled_outage; /* storage.lost_at at the time of the cancellation */
+    /* (nullable) The excluded instances that are evacuated all the same: uuids, each between
+     * blanks. See engine/host/override.h. */
+    char *overrides;
 } MskHostWish;
 
 /* Why a host is taken to be missing. A later one is the stronger reason. */
@@ -213,6 +216,11 @@ bool msk_host_outage_hit(const MskHostRecord *self, const char *instance_uuid);
 /** msk_guest_may_wait_for_disks: such a guest does not answer, and goes on by itself. */
 bool msk_guest_may_wait_for_disks(const MskHostRecord *self, const char *instance_uuid,
                                   MskRecordTime now);
+
+/** msk_host_overrides: whether an operator wants the instance evacuated, whatever excludes it. */
+bool msk_host_overrides(const MskHostRecord *self, const char *instance_uuid);
+/** msk_host_record_add_override: for a host whose evacuation has not ended. */
+void msk_host_record_add_override(MskHostRecord *self, const char *instance_uuid);
 
 /** msk_host_stalls: whether the instance cannot reach its disks on this host now. */
 bool msk_host_stalls(const MskHostRecord *self, const char *instance_uuid);

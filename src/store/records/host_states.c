@@ -73,6 +73,7 @@ static const MskFieldColumn columns[] = {
     {"cancelled_outage", MSK_FIELD(Row, record.wish.cancelled_outage.us)},
     {"release_state", MSK_FIELD(Row, release_state)},
     {"fence_wish", MSK_FIELD(Row, fence_wish)},
+    {"overrides", MSK_FIELD(Row, record.wish.overrides)},
     /* The evidence */
     {"failed_in_service_at", MSK_FIELD(Row, record.evidence.failed_in_service_at.us)},
     {"alive_at", MSK_FIELD(Row, record.evidence.alive_at.us)},
@@ -239,6 +240,13 @@ msk_store_host_records(MskStore *self, const char *segment_uuid, GPtrArray **ret
     return msk_columns_list(self, &table,
                             ALL_HOSTS " AND t.failover_segment_id = ? ORDER BY t.id DESC",
                             MSK_DB_ARGS(MSK_DB_T(segment_uuid)), ret, error);
+}
+
+MskStoreResult
+msk_store_hosts_with_overrides(MskStore *self, GPtrArray **ret, GError **error)
+{
+    return msk_columns_list(self, &table, TROUBLED_HOSTS " AND r.overrides IS NOT NULL",
+                            MSK_DB_NO_ARGS, ret, error);
 }
 
 MskStoreResult

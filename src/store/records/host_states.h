@@ -26,6 +26,10 @@ MskStoreResult msk_store_host_record(MskStore *self, const char *host_uuid, MskH
 MskStoreResult msk_store_host_records(MskStore *self, const char *segment_uuid, GPtrArray **ret,
                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+/** msk_store_hosts_with_overrides: @ret: (element-type MskHostRecord) Returns: DONE. */
+MskStoreResult msk_store_hosts_with_overrides(MskStore *self, GPtrArray **ret,
+                                              GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 /** msk_store_hosts_lost_since: the hosts that were missed or switched off since that time, also
  *  if they are back, and all that are not at rest.
  *  @ret: (element-type MskHostRecord) Returns: DONE. */

@@ -35,6 +35,7 @@ free_instance(void *data)
     g_free(self->project);
     g_free(self->outcome);
     g_free(self->reason);
+    g_free(self->override);
     msk_room_proposal_free(self->proposal);
     g_free(self);
 }
@@ -114,6 +115,7 @@ read_list(MskDbStatement *row)
         one->project = g_strdup(text_at(item, "project"));
         one->outcome = g_strdup(text_at(item, "outcome"));
         one->reason = g_strdup(text_at(item, "reason"));
+        one->override = g_strdup(text_at(item, "override"));
         one->should_run = json_object_get(item, "should_run") == json_true();
         one->loses_disk = json_object_get(item, "loses_disk") == json_true();
         one->lacks_room = json_object_get(item, "lacks_room") == json_true();
@@ -198,10 +200,11 @@ msk_store_stranded_replace(MskStore *self, const char *host_uuid, const MskStran
     for (unsigned i = 0; i < list->instances->len; i++) {
         const MskListedInstance *one = g_ptr_array_index(list->instances, i);
         json_t *item = json_pack(
-            "{s:o*, s:o*, s:s*, s:o*, s:b, s:b, s:b, s:o*}", "name", valid_text(one->name),
+            "{s:o*, s:o*, s:s*, s:o*, s:b, s:b, s:b, s:o*, s:o*}", "name", valid_text(one->name),
             "project", valid_text(one->project), "outcome", one->outcome, "reason",
             valid_text(one->reason), "should_run", one->should_run, "loses_disk", one->loses_disk,
-            "lacks_room", one->lacks_room, "proposal", msk_room_proposal_dump(one->proposal));
+            "lacks_room", one->lacks_room, "proposal", msk_room_proposal_dump(one->proposal),
+            "override", valid_text(one->override));
 
         (void) json_object_set_new(instances, one->uuid, item); /* needs only memory */
     }

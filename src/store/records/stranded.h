@@ -24,6 +24,7 @@ typedef struct {
     char *outcome;             /* (nullable) of msk_fate_name(); NULL without a forecast */
     char *reason;              /* (nullable) for that outcome */
     MskRoomProposal *proposal; /* (nullable) */
+    char *override; /* (nullable) what `instance evacuate` would cost, if that applies to it */
 } MskListedInstance;
 
 typedef struct {

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * override: with `instance evacuate` an operator has an instance evacuated that the options leave
+ * on its failed host, for its local disk or by an exclusion.
+ *
+ * The override is a wish in the host's record, and lasts until that evacuation ends or is
+ * cancelled. Nova's listings apply it, so the gates, the planner and the moves see an instance like
+ * any other. failure/override_command.c stores it.
+ *
+ * Pure.
+ */
+
+#include "store/records/host_record.h"
+
+/** msk_check_override: whether the host takes an override now.
+ *  @power_on_at: when its last power-on was ordered, or 0.
+ *  @error: %MSK_ERROR_CONFLICT. */
+bool msk_check_override(const MskHostRecord *host, MskRecordTime power_on_at, GError **error);
