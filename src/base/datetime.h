@@ -54,3 +54,5 @@ void msk_datetime_write_rest(int64_t time_us, char *text);
 /** msk_duration_parse: numbers with units, such as "90s", "1.5h", "1h30m", "7d" or "1w"; at most 50
  *  years. @ret_us: untouched unless it is one. */
 bool msk_duration_parse(const char *text, int64_t *ret_us);
+/** msk_duration_text: Returns: (transfer full) "0.4 s", "12 s", "3 min 5 s", "2 h 10 min". */
+char *msk_duration_text(int64_t duration_us);

@@ -328,6 +328,15 @@ msk_host_advise(const MskHostRecord *status, const MskHostOverview *overview)
     return advice;
 }
 
+bool
+msk_host_is_shut_down(const MskHostOverview *overview, const char *host_uuid)
+{
+    const MskDownCount *down =
+        overview->down != NULL ? g_hash_table_lookup(overview->down, host_uuid) : NULL;
+
+    return down != NULL && down->counts[MSK_DOWN_HOST_STOPPING] > 0;
+}
+
 char *
 msk_host_storage_text(const MskHostRecord *status)
 {

@@ -36,6 +36,10 @@ bool msk_may_be_blocked(const MskHostRecord *status, const json_t *devices);
 /** msk_has_means_to_fence: whether `host fence` would find a device, or Ceph's blocklist. */
 bool msk_has_means_to_fence(const MskHostRecord *status, const json_t *devices);
 
+/** msk_host_is_shut_down: whether instances wait that it has stopped for its shutdown. On
+ *  maintenance its record need not show that it is off. */
+bool msk_host_is_shut_down(const MskHostOverview *overview, const char *host_uuid);
+
 /** msk_host_storage_text: Returns: (transfer full) (nullable) that the host lacks a storage or is
  * on Ceph's blocklist, and why that stays so. */
 char *msk_host_storage_text(const MskHostRecord *status);

@@ -447,6 +447,25 @@ offer_for_spared_host(const Offer *self)
     }
 }
 
+/* It has not booted with the other hosts after a power cut. */
+static void
+offer_for_late_boot(const Offer *self)
+{
+    if (msk_host_had_power(self->host)) {
+        add_work_by_hand(self->steps, "Watch the host boot",
+                         "Its console at the BMC shows where it is stuck. When it is up, the "
+                         "engine starts its instances there.");
+    } else {
+        offer_start(self);
+    }
+    if (can_switch_off(self->facts) && is_accepted(self->facts, MSK_DO_FENCE)) {
+        offer(self, RECOMMENDED, MSK_DO_FENCE, "If it does not boot.");
+    } else {
+        offer(self, ALTERNATIVE, MSK_DO_CONFIRM_OFF,
+              "If it does not boot, and only when you know that the host has no power.");
+    }
+}
+
 /* A device that works gives proof, so the operator's word is the last resort. */
 static void
 offer_proof(const Offer *self)
@@ -719,6 +738,11 @@ msk_next_steps(const MskStepFacts *facts)
         offer_after_cancellation(&self);
     } else if (kind == MSK_DO_RETRY) {
         offer_for_left_instances(&self);
+    } else if (kind == MSK_DO_POWER_ON) {
+        offer_for_late_boot(&self);
+    } else if (kind == MSK_DO_RETURN && host->wish.maintenance &&
+               msk_host_is_shut_down(facts->overview, host->host->uuid)) {
+        offer_start(&self);
     } else if (kind == MSK_DO_RETURN) {
         offer_return(&self);
     } else if (kind == MSK_DO_END_MAINTENANCE && msk_host_is_isolated(host)) {

@@ -60,6 +60,7 @@ operate_commands = files(
 
 operate_alerts = files(
   'alerts/incident_message.c',
+  'alerts/incident_parts.c',
   'alerts/messenger.c',
   'alerts/next_message.c',
   'alerts/unexplained.c',

@@ -280,7 +280,13 @@ static const Kind kinds[] = {
     {"ceph", BOTH, add_ceph, .percent = 70, .is_apart = true},
     {"default-storm-window", BOTH, .percent = 50, .flag = &site.has_default_storm_window,
      .is_apart = true},
+    {"messages", BOTH, read_messages, .percent = 100, .is_apart = true},
+    {"messages-followed", BOTH, follow_messages, .percent = 50, .is_apart = true},
+    {"only-planned-work", BOTH, expect_planned_work, .percent = 100, .is_apart = true},
+    {"unmovable-instance", NOVA, add_unmovable_server, .percent = 50, .is_apart = true},
 
+    {"planned-reboot", BOTH, operator_reboots, .weight = 4, .is_apart = true},
+    {"host-stays-off", BOTH, power_cut_leaves_host_off, .weight = 3, .is_apart = true},
     {"cable-pulled", BOTH, cable_is_pulled, .weight = 8, .is_apart = true},
     {"cords-pulled", BOTH, cords_are_pulled, .weight = 4, .is_apart = true},
     {"corosync-restarts", BOTH, corosync_restarts, .weight = 4, .is_apart = true},

@@ -177,6 +177,16 @@ void operator_stops_instance(SimServer *server);
 void operator_starts_instance(SimServer *server);
 void operator_moves_instance(SimServer *server);
 
+/* ---- events_messages.c ----------------------------------------------------------------------- */
+
+void read_messages(SimHost *host);
+void follow_messages(SimHost *host);
+void expect_planned_work(SimHost *host);
+void add_unmovable_server(SimHost *host);
+
+void operator_reboots(SimHost *host);
+void power_cut_leaves_host_off(SimHost *host);
+
 /* ---- events_services.c ----------------------------------------------------------------------- */
 
 void bus_fails(SimHost *host);

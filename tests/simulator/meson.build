@@ -19,10 +19,12 @@ simulation = static_library('simulation', 'exemptions.c', 'facts.c', 'grades.c',
   # With _FORTIFY_SOURCE, _longjmp() refuses to jump to the stack of another task.
   c_args: '-U_FORTIFY_SOURCE', dependencies: engine_dep)
 
+inbox = files('properties_messages.c', 'properties_steps.c', 'simulated_inbox.c')
+
 scenario_dir = meson.current_source_dir() / 'scenarios'
-scenarios = executable('test-scenarios', 'test-scenarios.c',
+scenarios = executable('test-scenarios', 'test-scenarios.c', inbox,
   c_args: '-DSCENARIOS="@0@"'.format(scenario_dir),
-  link_with: simulation, link_args: wrapped, dependencies: engine_dep)
+  link_with: simulation, link_args: wrapped, dependencies: operate_dep)
 # One test for each file, so that they run side by side. The list is made when the build is configured.
 foreach subject : run_command('ls', scenario_dir, check: true).stdout().split()
   foreach file : run_command('ls', scenario_dir / subject, check: true).stdout().split()
@@ -50,6 +52,7 @@ test('nova-scripts', nova_scripts, args: ['--tap'], protocol: 'tap', env: test_e
 histories = executable('test-histories', 'test-histories.c', 'events.c', 'events_hosts.c',
   'events_instances.c', 'events_monitors.c', 'events_operator.c', 'events_services.c', 'events_work.c',
   'events_network.c', 'properties_settled.c', 'properties_views.c', 'simulated_cluster.c',
+  'events_messages.c', inbox,
   link_with: simulation, link_args: wrapped, dependencies: operate_dep)
 test('histories', histories, args: ['--histories=120'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
@@ -65,6 +68,17 @@ foreach name, kinds : {'switch': 'all-devices,unconfirmed-reports,switch-restart
   foreach prefix, backend : {'': [], 'libvirt-': ['--libvirt']}
     test(prefix + name + '-histories', histories,
       args: backend + ['--histories=15', '--grade=3', '--kinds=' + site_kinds + kinds],
+      protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+  endforeach
+endforeach
+message_kinds = 'messages,check-ins,all-devices,fence-silent-hosts,no-cluster,slight-clock-skew,'
+foreach name, kinds : {'message': 'messages-followed,unmovable-instance,host-dies,host-reboots,' +
+                                  'host-stays-off,crash,fence-device-breaks,pause',
+                       'planned-message': 'only-planned-work,planned-reboot,drain'}
+  foreach prefix, backend : {'': [], 'libvirt-': ['--libvirt']}
+    test(prefix + name + '-histories', histories,
+      args: backend + [name == 'message' ? '--histories=10' : '--histories=4', '--grade=3',
+                       '--kinds=' + message_kinds + kinds],
       protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
   endforeach
 endforeach

@@ -83,6 +83,9 @@ unsigned sim_count_shown_down(bool *ret_is_shown);
 
 /* ---- properties_waits.c ---------------------------------------------------------------------- */
 
+/** sim_can_engines_work: otherwise no engine could carry out what it has announced. */
+bool sim_can_engines_work(void);
+
 /** sim_watch_waits: a task. A wait that is shown with the time of its end has ended by then. */
 void sim_watch_waits(void *data);
 

@@ -89,7 +89,7 @@ has_room(const SimServer *server)
 {
     bool found = !home_of(server)->off;
 
-    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+    for (unsigned i = 0; !server->no_valid_host && i < cloud.n_hosts; i++) {
         found = found || (has_room_on(server, &cloud.hosts[i]) &&
                           !(cloud.hosts[i].forced_down && waits_for_operator(&cloud.hosts[i])));
     }

@@ -23,9 +23,8 @@ typedef struct {
 
 static Watched hosts[SIM_MAX_HOSTS];
 
-/* Otherwise no engine could carry out what it has announced. */
-static bool
-can_engines_work(void)
+bool
+sim_can_engines_work(void)
 {
     return sim_engine_since_us(NULL) != 0 && !cloud.away && !cloud.bus_down && !cloud.api_away &&
            !cloud.cell_silent && !cloud.other_cell_hangs && cloud.conductor_died_us == 0 &&
@@ -59,7 +58,7 @@ follow(const SimHost *host, const MskHostRecord *record, const MskHostOverview *
     if (self->failure.us != record->evidence.missing_since.us) {
         *self = (Watched){.failure = record->evidence.missing_since};
     }
-    self->due_us = !is_due || !can_engines_work()                      ? 0
+    self->due_us = !is_due || !sim_can_engines_work()                  ? 0
                    : self->due_us != 0 && wait.kind == self->wait.kind ? self->due_us
                                                                        : sim_now_us();
     self->wait = wait;

@@ -24,6 +24,13 @@ static struct {
     unsigned n_runs;
 } programs[MAX_PROGRAMS];
 static unsigned n_programs;
+static void (*alert_program)(const char *input);
+
+void
+sim_set_alert_program(void (*receive)(const char *input))
+{
+    alert_program = receive;
+}
 
 void
 sim_add_program(const char *name, int64_t takes_us, unsigned n_failures, bool repeatable,
@@ -81,6 +88,11 @@ __wrap_msk_child_process_run(const MskChildRun *run, int *ret_status)
     g_autofree char *name = g_path_get_basename(run->path);
     unsigned i = 0;
 
+    if (g_str_equal(run->path, SIM_ALERT_PROGRAM)) {
+        alert_program(run->input);
+        *ret_status = 0;
+        return MSK_CHILD_EXITED;
+    }
     while (i < n_programs && strcmp(programs[i].name, name) != 0) {
         i++;
     }

@@ -13,6 +13,10 @@
 void sim_add_program(const char *name, int64_t takes_us, unsigned n_failures, bool repeatable,
                      bool optional);
 
+#define SIM_ALERT_PROGRAM "/bin/true"
+/** sim_set_alert_program: @receive gets the input of each run of SIM_ALERT_PROGRAM. */
+void sim_set_alert_program(void (*receive)(const char *input));
+
 unsigned sim_count_runs(const char *name);
 /** sim_repair_programs: from now on none fails. */
 void sim_repair_programs(void);

@@ -51,6 +51,7 @@ static struct {
     int64_t started_us;
 } engines[MAX_ENGINES];
 static unsigned n_engines;
+static void (*start_with_engine)(void); /* (nullable) */
 
 static char *directory;
 static GPtrArray *options;
@@ -616,7 +617,16 @@ run_engine(void *data)
     if (cloud.is_history) { /* a scenario may count the calls to Nova */
         msk_engine_inform_views(*engine);
     }
+    if (start_with_engine != NULL) {
+        start_with_engine();
+    }
     msk_engine_run(*engine);
+}
+
+void
+sim_run_with_each_engine(void (*start)(void))
+{
+    start_with_engine = start;
 }
 
 static void

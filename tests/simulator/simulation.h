@@ -107,6 +107,8 @@ void sim_begin(const char *method);
 void sim_start_engine(int64_t clock_us);
 /** sim_start_engine_on: on a compute host, with which it dies. */
 void sim_start_engine_on(const SimHost *host);
+/** sim_run_with_each_engine: @start runs on the machine of each engine that starts later. */
+void sim_run_with_each_engine(void (*start)(void));
 /** sim_end_engines_on: their host has lost its power. */
 void sim_end_engines_on(const SimHost *host);
 /** sim_restart_engines: all end now, and start again after some seconds. */

@@ -6,6 +6,7 @@
  */
 
 #include "events.h"
+#include "messages.h"
 #include "properties.h"
 #include "simulated_cluster.h"
 #include "simulated_libvirt.h"
@@ -166,6 +167,7 @@ simulate(void *seed)
             check_views_agree();
             check_undecided();
             sim_count_final_exemptions();
+            sim_wait_for_messages();
             return;
         }
         if (sim_now_us() > until_us) {

@@ -14,6 +14,7 @@
 #include "engine/core/down_count.h"
 #include "engine/host/wait.h"
 #include "facts.h"
+#include "messages.h"
 #include "properties.h"
 #include "simulated_ceph.h"
 #include "simulated_check_ins.h"
@@ -712,6 +713,10 @@ run_command(char **words)
     } else if (strcmp(words[0], "resume") == 0) {
         sim_hold_all(SIM_HOLD_PAUSE, false);
         sim_resume();
+    } else if (strcmp(words[0], "follows-message") == 0) {
+        if (!sim_follow_first_step(NULL)) {
+            sim_fail("the last message has no step that can be carried out");
+        }
     } else if (strcmp(words[0], "give-up") == 0) {
         give_up(words[1], words[2] != NULL);
     } else if (strcmp(words[0], "evacuate") == 0) {
@@ -991,6 +996,12 @@ happen(void *data)
 
         if (n_migrations != strtol(words[4], NULL, 10)) {
             sim_fail("%s has had %d live migrations", words[3], (int) n_migrations);
+        }
+    } else if (strcmp(words[2], "expect-message") == 0) {
+        sim_check_last_message(words + 3);
+    } else if (strcmp(words[2], "expect-messages") == 0) {
+        if (sim_count_messages() != strtoul(words[3], NULL, 10)) {
+            sim_fail("%u messages have arrived, not %s", sim_count_messages(), words[3]);
         }
     } else if (strcmp(words[2], "expect-observed") == 0) {
         check_observations(words[3]);
@@ -1285,6 +1296,10 @@ read_line(char **words)
         cloud.monitors = find_monitors(words);
     } else if (strcmp(word, "third-grade") == 0) {
         sim_leave_second_grade(NULL, "the scenario says so");
+    } else if (strcmp(word, "messages") == 0) {
+        sim_open_inbox();
+    } else if (strcmp(word, "only-planned-work") == 0) {
+        sim_expect_planned_work();
     } else if (strcmp(word, "self-reporting") == 0) {
         cloud.reports_by_itself = true;
     } else if (strcmp(word, "host-ahead") == 0) {

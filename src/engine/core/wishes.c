@@ -3,6 +3,7 @@
 
 #include "engine/host/holds.h"
 #include "engine/host/liveness.h"
+#include "engine/host/wait.h"
 #include "engine/settings/time_limits.h"
 
 /* Which of the wishes that can wait stop which purpose. Maintenance and a disabled segment stop all
@@ -166,9 +167,10 @@ rule_power_on(const MskWorkFacts *facts)
 {
     const MskHostRecord *host = facts->host;
     bool is_recovered = !msk_host_state_is_failed(host->state) || host->state == MSK_HOST_DOWN;
+    bool is_left_alone =
+        host->wish.maintenance || host->wish.is_cancelled || msk_waits_at(host, MSK_WAIT_STARTUP);
 
-    if (host->attempts.is_claimed || (!host->wish.maintenance && !host->wish.is_cancelled &&
-                                      (host->has_open_moves || !is_recovered))) {
+    if (host->attempts.is_claimed || (!is_left_alone && (host->has_open_moves || !is_recovered))) {
         return defer("the evacuation of the host has not ended");
     }
     return (MskRuling){.kind = MSK_ALLOWED};

@@ -189,6 +189,7 @@ is_another_undecided(const Quiet *self, const GPtrArray *quiet)
 typedef struct {
     const Quiet *host;
     const GPtrArray *quiet;
+    MskSilence silence;
     bool is_missing; /* it becomes so now */
     bool has_failed; /* the same */
 } Verdict;
@@ -207,7 +208,8 @@ store_verdict(MskRecordChange *change, void *data)
     }
     if ((self->is_missing || self->has_failed) &&
         msk_liveness_add_silence(record, self->has_failed, change->now)) {
-        for (unsigned i = 0; i < self->quiet->len; i++) {
+        /* After a power cut, the other quiet hosts are booting. */
+        for (unsigned i = 0; self->silence.grace_end.us == 0 && i < self->quiet->len; i++) {
             const Quiet *other = g_ptr_array_index(self->quiet, i);
 
             if (is_companion(self->host, other)) {
@@ -218,6 +220,9 @@ store_verdict(MskRecordChange *change, void *data)
     }
     (void) msk_liveness_add_beat(record, check->beat, change->now);
     (void) msk_host_advance(change, check->settings, false); /* the engine goes on */
+    if (was_alive) {
+        msk_note_startup_wait(record, check, self->silence);
+    }
     (void) msk_note_silent_wait(record, check);
     if (was_alive) {
         msk_note_last_heard(change, check);
@@ -243,9 +248,11 @@ judge_host(const MskJob *job, Quiet *self, const GPtrArray *quiet, GError **erro
     }
     /* The copy of the record shows without a transaction whether anything is new. */
     bool has_changed = msk_liveness_add_beat(record, check->beat, check->now);
-    MskSilenceGrade grade = msk_judge_silence(record, check).grade;
+    MskSilence silence = msk_judge_silence(record, check);
+    MskSilenceGrade grade = silence.grade;
     Verdict verdict = {.host = self,
                        .quiet = quiet,
+                       .silence = silence,
                        .is_missing = msk_host_is_alive(record) && grade != MSK_SILENCE_NONE,
                        .has_failed = grade >= MSK_SILENCE_BLOCKABLE &&
                                      !is_another_undecided(self, quiet) &&

@@ -3,6 +3,7 @@
 
 #include "engine/host/outliving.h"
 #include "engine/host/silence.h"
+#include "engine/host/wait.h"
 #include "engine/settings/time_limits.h"
 
 bool
@@ -129,6 +130,14 @@ set_missing_since(MskHostRecord *record, MskRecordTime at)
     }
 }
 
+void
+msk_liveness_end_startup(MskHostRecord *record, MskRecordTime now)
+{
+    set_missing_since(record, now);
+    record->since = msk_later_of(record->since, now);
+    msk_host_set_wait(record, MSK_WAIT_NONE, NULL, (MskWallTime){0});
+}
+
 static void
 go_missing(MskHostRecord *record, MskAbsence kind, MskRecordTime at)
 {
@@ -146,6 +155,8 @@ go_missing(MskHostRecord *record, MskAbsence kind, MskRecordTime at)
         record->power.missed_at = at;
         set_missing_since(record, at);
         evidence->fresh_until = (MskRecordTime){0};
+    } else if (kind > evidence->absence && msk_waits_at(record, MSK_WAIT_STARTUP)) {
+        msk_liveness_end_startup(record, msk_later_of(at, evidence->missing_since));
     }
     evidence->absence = MAX(evidence->absence, kind);
 }
@@ -317,6 +328,9 @@ void
 msk_liveness_request_fence(MskHostRecord *record, MskFenceWish wish)
 {
     g_assert(!msk_host_is_alive(record));
+    if (msk_waits_at(record, MSK_WAIT_STARTUP)) {
+        msk_host_set_wait(record, MSK_WAIT_NONE, NULL, (MskWallTime){0});
+    }
     record->wish.fence = wish;
     record->evidence.absence = MSK_ABSENCE_FAILED;
 }
@@ -330,6 +344,9 @@ msk_liveness_add_power(MskHostRecord *record, MskRecordTime now)
         msk_age_us(record->power.unanswered_since, now) >= MSK_BMC_OUTAGE_US) {
         record->power.reached_at = now;
     }
+    if (msk_host_has_stayed_off(record)) {
+        record->power.started_at = now;
+    }
     record->power.unanswered_since = (MskRecordTime){0};
     record->power.had_power = true;
     if (msk_proof_stays_off(&proof)) {
@@ -338,6 +355,18 @@ msk_liveness_add_power(MskHostRecord *record, MskRecordTime now)
             record->power.started_at = now;
         }
     }
+}
+
+bool
+msk_liveness_add_no_power(MskHostRecord *record, MskRecordTime now)
+{
+    if (!msk_waits_at(record, MSK_WAIT_STARTUP) || msk_host_has_stayed_off(record)) {
+        return false;
+    }
+    record->evidence.off_at = now;
+    record->power.had_power = false;
+    record->power.unanswered_since = record->power.started_at = (MskRecordTime){0};
+    return true;
 }
 
 /* ---- the storage heartbeat --------------------------------------------------------------- */

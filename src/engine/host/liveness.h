@@ -72,6 +72,13 @@ bool msk_liveness_heeds_silence(const MskHostRecord *record);
  *  @is_fenceable: it even counts as failed. Returns: whether it has changed the record. */
 bool msk_liveness_add_silence(MskHostRecord *record, bool is_fenceable, MskRecordTime now);
 
+/** msk_liveness_add_no_power: the device of a host that waits for MSK_WAIT_STARTUP says "off". That
+ *  is no proof yet, which would start its evacuation. Returns: whether the record has changed. */
+bool msk_liveness_add_no_power(MskHostRecord *record, MskRecordTime now);
+
+/** msk_liveness_end_startup: that wait has ended, and the host's failure counts from @now. */
+void msk_liveness_end_startup(MskHostRecord *record, MskRecordTime now);
+
 /** msk_host_would_die_unseen: its nova-compute is dead and its cluster has lost it, so neither a
  *  heartbeat nor a host monitor would show its death. */
 bool msk_host_would_die_unseen(const MskHostRecord *record);

@@ -116,9 +116,10 @@ is_down_for_backend(const MskLifeCheck *check, int64_t silence_us)
             MIN(silence_us, check_in_silence_us(&check->contact)) >= MSK_NOVA_DOWN_US);
 }
 
-/* Returns: (static) (nullable) why the host is not missing. */
+/* @ret_grace_us: (out) what is left of startup_grace for a host that is missing.
+ * Returns: (static) (nullable) why the host is not missing. */
 static const char *
-explain_silence(const MskHostRecord *record, const MskLifeCheck *check)
+explain_silence(const MskHostRecord *record, const MskLifeCheck *check, int64_t *ret_grace_us)
 {
     const MskLife *life = &check->life;
     const MskHostContact *contact = &check->contact;
@@ -173,9 +174,9 @@ explain_silence(const MskHostRecord *record, const MskLifeCheck *check)
         silence_us < check->settings->absence_wait_us) {
         return "it has announced its shutdown, and [host_failure] absence_wait has not passed";
     }
-    if (!has_witness(check) && silence_us < check->settings->startup_grace_us) {
-        return "all hosts were silent, as after a power cut, and [host_failure] startup_grace has "
-               "not passed";
+    *ret_grace_us = has_witness(check) ? 0 : check->settings->startup_grace_us - silence_us;
+    if (*ret_grace_us > 0 && silence_us < MSK_NOVA_DOWN_US) {
+        return "all hosts were silent, as after a power cut, and the others have only just booted";
     }
     return NULL;
 }
@@ -228,7 +229,7 @@ silence_with_third_signal_us(const MskLifeCheck *check)
 static MskSilence
 not_before(const MskLifeCheck *check, int64_t lacking_us, const char *reason)
 {
-    return (MskSilence){MSK_SILENCE_MISSING, reason, msk_time_add(check->now, lacking_us)};
+    return (MskSilence){MSK_SILENCE_MISSING, reason, .due = msk_time_add(check->now, lacking_us)};
 }
 
 static MskSilence
@@ -272,11 +273,11 @@ judge_missing(const MskHostRecord *record, const MskLifeCheck *check)
         }
     }
     if (check->settings->fences_silent_hosts) {
-        return (MskSilence){MSK_SILENCE_FENCEABLE, NULL, check->now};
+        return (MskSilence){MSK_SILENCE_FENCEABLE, .due = check->now};
     }
     return msk_beat_allows_blocklist(*beat)
                ? (MskSilence){MSK_SILENCE_BLOCKABLE, "[host_failure] fence_silent_hosts is not set",
-                              check->now}
+                              .due = check->now}
                : not_before(check, MSK_BEAT_BLOCK_US - beat->stopped_us,
                             "its storage heartbeat has not stopped for long enough");
 }
@@ -284,10 +285,19 @@ judge_missing(const MskHostRecord *record, const MskLifeCheck *check)
 MskSilence
 msk_judge_silence(const MskHostRecord *record, const MskLifeCheck *check)
 {
-    const char *reason = explain_silence(record, check);
+    int64_t grace_us = 0;
+    const char *reason = explain_silence(record, check, &grace_us);
 
-    return reason != NULL ? (MskSilence){.grade = MSK_SILENCE_NONE, .reason = reason}
-                          : judge_missing(record, check);
+    if (reason != NULL) {
+        return (MskSilence){.grade = MSK_SILENCE_NONE, .reason = reason};
+    }
+    if (grace_us > 0 || msk_waits_at(record, MSK_WAIT_STARTUP)) {
+        return (MskSilence){.grade = MSK_SILENCE_MISSING,
+                            .reason = "all hosts were silent, as after a power cut, and "
+                                      "[host_failure] startup_grace has not passed",
+                            .grace_end = msk_time_add(check->now, MAX(grace_us, 0))};
+    }
+    return judge_missing(record, check);
 }
 
 /* ---- what such a host waits for ---------------------------------------------------------- */
@@ -307,6 +317,21 @@ promised_time(const MskHostRecord *record, const MskLifeCheck *check, MskRecordT
                                                     : (MskRecordTime){0};
 }
 
+void
+msk_note_startup_wait(MskHostRecord *record, const MskLifeCheck *check, MskSilence silence)
+{
+    if (!msk_is_later(silence.grace_end, check->now) ||
+        !msk_host_state_is_undecided(record->state)) {
+        return;
+    }
+    g_autofree char *reason =
+        g_strdup_printf("host '%s' has not come back: %s", record->host->name, silence.reason);
+
+    record->evidence.failed_in_service_at = (MskRecordTime){0}; /* it is no part of a storm yet */
+    msk_host_set_wait(record, MSK_WAIT_STARTUP, reason,
+                      msk_to_wall(silence.grace_end, record->ahead_us));
+}
+
 bool
 msk_note_silent_wait(MskHostRecord *record, const MskLifeCheck *check)
 {
@@ -317,6 +342,13 @@ msk_note_silent_wait(MskHostRecord *record, const MskLifeCheck *check)
         evidence->absence == MSK_ABSENCE_FAILED || record->wish.maintenance ||
         record->attempts.is_claimed || was == MSK_WAIT_DEVICE) {
         return false;
+    }
+    if (was == MSK_WAIT_STARTUP) {
+        if (record->wait_until.wall_us > msk_to_wall(check->now, record->ahead_us).wall_us) {
+            return false;
+        }
+        msk_liveness_end_startup(record, check->now);
+        return true;
     }
     const char *name = record->host->name;
     MskSilence silence =

@@ -30,6 +30,7 @@ typedef struct {
     MskSilenceGrade grade;
     const char *reason; /* (static) (nullable) why the grade is not higher, for operators */
     MskRecordTime due;  /* when only time is lacking, the earliest moment of its fencing; else 0 */
+    MskRecordTime grace_end; /* until then it may be booting after a power cut; else 0 */
 } MskSilence;
 
 /** msk_life_is_overdue: whether the backend has missed the host for long enough to look closer. */
@@ -42,6 +43,10 @@ bool msk_life_is_quiet(const MskLife *life);
 bool msk_contact_is_on_time(const MskHostContact *contact);
 
 MskSilence msk_judge_silence(const MskHostRecord *record, const MskLifeCheck *check);
+
+/** msk_note_startup_wait: for a host that has just been found missing. If it may still be booting,
+ *  the end of that wait is stored once, so that it outlasts the engine. */
+void msk_note_startup_wait(MskHostRecord *record, const MskLifeCheck *check, MskSilence silence);
 
 /** msk_note_silent_wait: a missing host that does not count as failed has no attempt, which would
  *  say what it waits for. This stores that instead. Returns: whether the record has changed. */

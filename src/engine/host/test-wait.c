@@ -121,6 +121,11 @@ static const Case cases[] = {
     {"its fencing is refused", "fencing", SILENT | HAS_POWER, 1, OPERATOR(POWERED), "does not cut"},
     {"its BMC is silent too", "fencing", SILENT | NO_ANSWER, 1, OPERATOR(NO_ANSWER), "no fence"},
 
+    {"it may boot after a power cut", "startup", SILENT | TIMED, 200, AT_ITS_TIME(STARTUP),
+     "time to boot"},
+    {"it has not booted in ten minutes", "startup", SILENT | TIMED, 700, MSK_WAIT_STARTUP,
+     MSK_ENDS_AT, true, MSK_DO_NOTHING, "time to boot"},
+
     {"an evacuation takes its time", NULL, EVACUATING | OFF, 900, SOON(EVACUATION), "evacuating"},
     {"so does a start order", "start_order", EVACUATING | OFF, 900, SOON(EVACUATION), "evacuating"},
     {"Nova has no scheduler", "scheduler", EVACUATING | OFF, 5, OPERATOR(SCHEDULER), "Nova's"},

@@ -137,6 +137,17 @@ static const MskWaitType types[MSK_N_WAITS] = {
                    "evacuated, run",
          .remedy = MSK_DO_FENCE},
 
+    [MSK_WAIT_STARTUP] =
+        {.name = "startup",
+         .outlook = "The engine gives it time to boot.",
+         .timed_outlook = "The whole site may have lost its power, so the engine gives it time to "
+                          "boot. If it stays missing, it is then recovered like any silent host.",
+         .is_routine = true,
+         .life_poll_us = MSK_SECONDS(5),
+         .advice = "Wait for the host to boot. To evacuate it now, use 'masakari-manage host "
+                   "fence'. If it has stayed off, run",
+         .remedy = MSK_DO_POWER_ON},
+
     [MSK_WAIT_SCHEDULER] =
         {.name = "scheduler",
          .outlook = "The engine goes on with the evacuation when Nova's services run again.",
@@ -226,6 +237,13 @@ msk_host_had_power(const MskHostRecord *record)
 {
     return record->power.had_power && !msk_host_is_alive(record) &&
            record->evidence.proof_kind == NULL;
+}
+
+bool
+msk_host_has_stayed_off(const MskHostRecord *record)
+{
+    return msk_waits_at(record, MSK_WAIT_STARTUP) && !record->power.had_power &&
+           msk_is_later(record->evidence.off_at, record->evidence.missing_since);
 }
 
 bool
@@ -338,6 +356,16 @@ may_end_in_a_moment(const MskHostRecord *record, const MskWaitType *type, MskRec
                                               age_us < MSK_SPEAK_UP_US + type->life_poll_us));
 }
 
+/* The host does not boot by itself, and an operator can save its instances a long wait. */
+static bool
+is_boot_overdue(const MskHostRecord *record, MskRecordTime now)
+{
+    MskRecordTime due = msk_time_add(record->evidence.missing_since, MSK_STALLED_US);
+
+    return record->wait_until.wall_us > msk_to_wall(due, record->ahead_us).wall_us &&
+           (msk_host_has_stayed_off(record) || msk_is_later(now, due));
+}
+
 MskHostWait
 msk_host_wait(const MskHostRecord *record, MskRecordTime now)
 {
@@ -363,6 +391,7 @@ msk_host_wait(const MskHostRecord *record, MskRecordTime now)
         wait.end == MSK_ENDS_AT
             ? wait.prevention != MSK_DO_NOTHING && !may_end_in_a_moment(record, type, now)
             : wait.end == MSK_ENDS_BY_OPERATOR || wait.is_overdue;
+    wait.needs_operator |= kind == MSK_WAIT_STARTUP && is_boot_overdue(record, now);
     return wait;
 }
 

@@ -31,6 +31,8 @@ typedef enum {
     MSK_WAIT_SHUTDOWN,
     MSK_WAIT_CHECK_IN,
     MSK_WAIT_GAIN,
+    /* Of silence.c. */
+    MSK_WAIT_STARTUP, /* it may still boot after a power cut of the site */
     /* After the gates. */
     MSK_WAIT_SCHEDULER,
     MSK_WAIT_START_ORDER,
@@ -112,6 +114,9 @@ void msk_host_set_wait(MskHostRecord *record, MskWaitKind kind, const char *reas
 /** msk_host_had_power: whether its fence device has said "on", and nothing has proven it off since.
  */
 bool msk_host_had_power(const MskHostRecord *record);
+
+/** msk_host_has_stayed_off: whether it waits for MSK_WAIT_STARTUP, and its device says "off". */
+bool msk_host_has_stayed_off(const MskHostRecord *record);
 
 /** msk_host_is_isolated: whether it is missing, but known to run: by its storage heartbeat, or
  *  because its cluster still sees it. */

@@ -422,6 +422,12 @@ store_wait(MskRecordChange *change, void *data)
     return true;
 }
 
+static bool
+store_no_power(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    return msk_liveness_add_no_power(change->host, change->now);
+}
+
 /* Its operator must not be advised to fence it then. Returns: (transfer full) (nullable) */
 static char *
 find_suspicion(const MskRecoveryContext *context, const MskHost *host)
@@ -451,6 +457,14 @@ weigh_power_of_silent(const MskJob *job, MskFencePower power, const char *said, 
                                            MSK_SILENCE_POLL_US, &view, &check, error);
 
     if (result != MSK_STORE_DONE || view.status == NULL || msk_host_is_alive(view.status)) {
+        return result == MSK_STORE_DONE ? MSK_STORE_IN_USE : result;
+    }
+    if (msk_waits_at(view.status, MSK_WAIT_STARTUP)) {
+        if (power == MSK_FENCE_POWER_OFF && !msk_host_has_stayed_off(view.status)) {
+            result = msk_records_change(job->context, &job->lease,
+                                        &(MskRecordScope){.host_uuid = record->host->uuid},
+                                        store_no_power, NULL, NULL, error);
+        }
         return result == MSK_STORE_DONE ? MSK_STORE_IN_USE : result;
     }
     if (power == MSK_FENCE_POWER_OFF) {
@@ -532,6 +546,11 @@ start_power_query(const MskRecoveryContext *context, MskJobs *jobs, const MskHos
     int64_t pause_us =
         msk_power_poll_us(record, msk_beat_table_peek(context->beats, record->host->uuid), now);
 
+    /* A query from before the end of its startup_grace does not count. */
+    if (record->evidence.is_unreported) {
+        pause_us =
+            MIN(pause_us, msk_age_us(record->evidence.missing_since, now) + MSK_GATE_POLL_US);
+    }
     if (msk_jobs_is_due(jobs, key, pause_us)) {
         msk_jobs_start(jobs, key, query_power, msk_host_record_copy(record),
                        (GDestroyNotify) msk_host_record_free);

@@ -240,6 +240,11 @@ note_instance(const Report *self)
         return;
     }
     msk_note_from_monitor(record, &notice, change->now);
+    if (notice.kind == MSK_NOTICE_HOST_STOPPING) {
+        change->back_by.wall_us =
+            change->wall.wall_us +
+            msk_records_settings(self->intake->context, change->host).absence_wait_us;
+    }
 }
 
 /* ---- a notification ---------------------------------------------------------------------- */

@@ -36,7 +36,7 @@ msk_host_course(const MskHostRecord *host, const MskHostSettings *settings,
     bool is_paused = msk_pause_find(overview->pauses, host->host->failover_segment_id) != NULL;
     MskHolds holds = msk_holds(host, is_paused, settings);
 
-    if (msk_host_is_alive(host)) {
+    if (msk_host_is_alive(host) || msk_waits_at(host, MSK_WAIT_STARTUP)) {
         return (holds & (MSK_HOLD_MAINTENANCE | MSK_HOLD_SEGMENT)) != 0 ? MSK_COURSE_HELD
                                                                         : MSK_COURSE_BOOT;
     }

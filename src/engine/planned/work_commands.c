@@ -8,6 +8,7 @@
 #include "engine/core/work_backend.h"
 #include "engine/failure/host_fencing.h"
 #include "engine/host/liveness.h"
+#include "engine/host/wait.h"
 #include "engine/plan/room_survey.h"
 #include "engine/planned/room_work.h"
 #include "engine/planned/work_plan.h"
@@ -71,7 +72,7 @@ msk_check_power_on(const MskHostRecord *host, GError **error)
 {
     const char *name = host->host->name;
 
-    if (host->wish.maintenance) {
+    if (host->wish.maintenance || msk_waits_at(host, MSK_WAIT_STARTUP)) {
         return true;
     }
     if (msk_host_is_alive(host)) {

@@ -256,8 +256,8 @@ static const MskOption host_options[] = {
                 "treats it as missing, or powers it off."),
     OWN_SECONDS("startup_grace", "2700",
                 "How long a host may stay silent after all hosts were silent, as after a power cut "
-                "of the site, before the engine treats it as missing. It counts from the return of "
-                "the first other host."),
+                "of the site, before the engine recovers it. It counts from the return of the "
+                "first other host."),
     OWN_SECONDS("storm_window", "300",
                 "How long a failure counts for storm_segment_percent, storm_percent and "
                 "rate_limit, and how long hold_simultaneous_failures delays a power-off."),

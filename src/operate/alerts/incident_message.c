@@ -1,11 +1,93 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operate/alerts/incident_message.h"
 
+#include "base/datetime.h"
 #include "checks/results.h"
 #include "operate/views/view.h"
 #include "store/records/messages.h"
 
-#define MAX_DESCRIBED 10u /* hosts, and instances of each */
+#define MAX_DESCRIBED 10u   /* hosts, and instances of each */
+#define MAX_OUTAGES   50u   /* lines for the instances that are back */
+#define MAX_LISTED    1000u /* instances as data */
+
+typedef struct {
+    const MskIncidentView *incident;
+    const GArray *parts;
+    MskIncidentMessage kind;
+    GHashTable *outages; /* the uuid of an instance to its last MskOutage */
+} Message;
+
+static const MskIncidentPart *
+part_at(const Message *self, unsigned i)
+{
+    return &g_array_index(self->parts, MskIncidentPart, i);
+}
+
+/* ---- the instances ----------------------------------------------------------------------- */
+
+static GHashTable *
+find_last_outages(const MskIncidentView *incident)
+{
+    GHashTable *last = g_hash_table_new(g_str_hash, g_str_equal);
+
+    for (unsigned i = 0; i < incident->hosts->len; i++) {
+        const GPtrArray *entries = ((const MskIncidentHost *) incident->hosts->pdata[i])->entries;
+
+        for (unsigned k = 0; k < entries->len; k++) {
+            const MskHistoryEntry *entry = g_ptr_array_index(entries, k);
+
+            for (unsigned n = 0; n < entry->outages->len; n++) {
+                MskOutage *outage = g_ptr_array_index(entry->outages, n);
+                const MskOutage *known = g_hash_table_lookup(last, outage->uuid);
+
+                if (known == NULL || known->start_us <= outage->start_us) {
+                    g_hash_table_insert(last, outage->uuid, outage);
+                }
+            }
+        }
+    }
+    return last;
+}
+
+/* An instance that has failed twice is listed with its first host, so its last outage says where it
+ * is. Returns: (nullable) NULL unless it is back. */
+static const char *
+place_of(const Message *self, const MskIncidentInstance *one)
+{
+    const MskOutage *last = g_hash_table_lookup(self->outages, one->uuid);
+
+    if (one->state != MSK_AFFECTED_BACK || last == NULL) {
+        return NULL;
+    }
+    return last->target != NULL ? last->target : last->entry->host;
+}
+
+static json_t *
+list_instances(const Message *self)
+{
+    const GPtrArray *instances = self->incident->instances;
+    json_t *all = json_array();
+
+    for (unsigned i = 0; i < MIN(instances->len, MAX_LISTED); i++) {
+        const MskIncidentInstance *one = g_ptr_array_index(instances, i);
+        const char *place = place_of(self, one);
+        const MskJsonMember members[] = {
+            {"uuid", msk_json_text(one->uuid)},
+            {"name", msk_json_text(one->name)},
+            {"state", json_string(msk_affected_state_name(one->state))},
+            {"host", msk_json_text(one->host)},
+            {"running_on", msk_json_text(place)},
+            {"outage_seconds", place != NULL
+                                   ? json_integer((one->end_us - one->since_us) / G_USEC_PER_SEC)
+                                   : json_null()},
+        };
+
+        msk_json_push(all, msk_json_object(members, G_N_ELEMENTS(members)));
+    }
+    return all;
+}
+
+/* ---- the lines --------------------------------------------------------------------------- */
 
 static void
 add_line(json_t *lines, const char *label, const char *text)
@@ -56,14 +138,16 @@ describe_instances(json_t *lines, const MskIncidentHost *host)
 
         /* No step of its host brings such an instance back. */
         bool is_undecided = one->state == MSK_AFFECTED_UNDECIDED;
+        bool is_left_down = one->state == MSK_AFFECTED_LEFT_DOWN;
 
         /* Otherwise its text only says again that its host has failed. */
-        if ((one->will_stay || is_undecided || host->failure <= MSK_FAILURE_HANG ||
+        if ((one->will_stay || is_undecided || is_left_down || host->failure <= MSK_FAILURE_HANG ||
              (host->steps->len == 0 && one->steps->len > 0)) &&
             one->state < MSK_AFFECTED_BACK && one->text != NULL) {
             add_line(lines, label, one->text);
         }
-        if (host->state == MSK_NEEDS_OPERATOR && (host->steps->len == 0 || is_undecided)) {
+        if (is_left_down ||
+            (host->state == MSK_NEEDS_OPERATOR && (host->steps->len == 0 || is_undecided))) {
             add_steps(lines, one->steps);
         }
     }
@@ -91,35 +175,137 @@ describe_host(json_t *lines, const MskIncidentHost *host)
     }
 }
 
-static json_t *
-describe(const MskIncidentView *incident)
+/* Returns: (transfer container) (element-type MskIncidentHost) those that the message is for, and
+ * then the others. */
+static GPtrArray *
+order_hosts(const Message *self)
 {
+    const GPtrArray *hosts = self->incident->hosts;
+    g_autoptr(GHashTable) with_news = g_hash_table_new(NULL, NULL);
+    g_autoptr(GPtrArray) others = g_ptr_array_new();
+    GPtrArray *ordered = g_ptr_array_new();
+
+    for (unsigned i = 0; i < self->parts->len; i++) {
+        if (part_at(self, i)->news != MSK_NO_NEWS && self->kind != MSK_INCIDENT_NEEDS_OPERATOR) {
+            g_hash_table_add(with_news, (void *) (uintptr_t) part_at(self, i)->host); /* a key */
+        }
+    }
+    for (unsigned i = 0; i < hosts->len; i++) {
+        g_ptr_array_add(g_hash_table_contains(with_news, hosts->pdata[i]) ? ordered : others,
+                        hosts->pdata[i]);
+    }
+    g_ptr_array_extend(ordered, others, NULL, NULL);
+    return ordered;
+}
+
+/* The last message has each instance that is back, and the others those of the parts with news. */
+static void
+describe_outages(json_t *lines, const Message *self, const char *id)
+{
+    g_autoptr(GHashTable) with_news = g_hash_table_new(NULL, NULL);
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < self->parts->len; i++) {
+        if (part_at(self, i)->news != MSK_NO_NEWS) {
+            g_hash_table_add(with_news, (void *) (uintptr_t) part_at(self, i)->entry); /* a key */
+        }
+    }
+    for (unsigned i = 0; i < self->incident->instances->len; i++) {
+        const MskIncidentInstance *one = g_ptr_array_index(self->incident->instances, i);
+        const MskOutage *last = g_hash_table_lookup(self->outages, one->uuid);
+        const char *place = place_of(self, one);
+
+        if (place == NULL || last == NULL ||
+            (self->kind != MSK_INCIDENT_ENDED && !g_hash_table_contains(with_news, last->entry)) ||
+            ++n > MAX_OUTAGES) {
+            continue;
+        }
+        g_autofree char *name = msk_quoted(one->name != NULL ? one->name : one->uuid);
+        g_autofree char *outage = msk_duration_text(one->end_us - one->since_us);
+        g_autofree char *text =
+            g_strdup_printf("%s: running on %s after an outage of %s.", name, place, outage);
+
+        if (n == 1) {
+            add_line(lines, "", "");
+        }
+        add_line(lines, "Instance ", text);
+    }
+    if (n > MAX_OUTAGES) {
+        g_autofree char *label =
+            g_strdup_printf("For the other %u, run: masakari-status incidents ", n - MAX_OUTAGES);
+
+        add_line(lines, label, id);
+    }
+}
+
+static json_t *
+describe(const Message *self, const char *id)
+{
+    const MskIncidentView *incident = self->incident;
+    g_autoptr(GPtrArray) hosts = order_hosts(self);
     json_t *lines = json_array();
 
     for (unsigned i = 0; i < incident->sentences->len; i++) {
         add_line(lines, "", g_ptr_array_index(incident->sentences, i));
     }
-    for (unsigned i = 0; i < MIN(incident->hosts->len, MAX_DESCRIBED); i++) {
-        describe_host(lines, g_ptr_array_index(incident->hosts, i));
+    for (unsigned i = 0; i < MIN(hosts->len, MAX_DESCRIBED); i++) {
+        describe_host(lines, g_ptr_array_index(hosts, i));
     }
+    describe_outages(lines, self, id);
     add_line(lines, "", "");
     add_line(lines,
-             incident->hosts->len > MAX_DESCRIBED ? "For the other hosts, run: "
-                                                  : "For the present state, run: ",
+             hosts->len > MAX_DESCRIBED ? "For the other hosts, run: "
+                                        : "For the present state, run: ",
              "masakari-status incidents");
     return lines;
 }
 
-static const char *
-level_of(const MskIncidentView *incident)
+/* ---- the head ---------------------------------------------------------------------------- */
+
+/* Returns: (transfer full) (element-type MskIncidentFailure) the parts that have such news. */
+static GArray *
+list_news(const Message *self, MskPartNews news)
 {
+    GArray *failures = g_array_new(FALSE, FALSE, sizeof(MskIncidentFailure));
+
+    for (unsigned i = 0; i < self->parts->len; i++) {
+        const MskIncidentPart *part = part_at(self, i);
+
+        if (part->news == news) {
+            g_array_append_vals(failures, &(MskIncidentFailure){part->host, part->entry}, 1);
+        }
+    }
+    return failures;
+}
+
+/* The title of an incident that has long been open would hide what has just happened. */
+static char *
+summary_of(const Message *self)
+{
+    g_autoptr(GArray) begun = list_news(self, MSK_NEWS_OF_FAILURE);
+    g_autoptr(GArray) ended = list_news(self, MSK_NEWS_OF_END);
+    const GArray *news = begun->len > 0 ? begun : ended;
+
+    if (self->kind == MSK_INCIDENT_ENDED || news->len == 0 || news->len == self->parts->len ||
+        (begun->len == 0 && self->kind != MSK_INCIDENT_UPDATED)) {
+        return g_strdup(self->incident->title);
+    }
+    return msk_incident_news_title(self->incident, news, begun->len == 0);
+}
+
+/* The end of a recovery wakes nobody for a need that was announced before. */
+static const char *
+level_of(const Message *self)
+{
+    const MskIncidentView *incident = self->incident;
     const MskIncidentCounts *counts = &incident->counts;
     unsigned n_harmed =
         counts->lost_disk + counts->n[MSK_AFFECTED_LEFT_DOWN] + counts->n[MSK_AFFECTED_UNKNOWN];
 
-    return incident->state == MSK_NEEDS_OPERATOR           ? "problem"
-           : incident->state != MSK_CLOSED || n_harmed > 0 ? "warning"
-                                                           : "info";
+    if (incident->state == MSK_NEEDS_OPERATOR && self->kind != MSK_INCIDENT_UPDATED) {
+        return "problem";
+    }
+    return incident->state != MSK_CLOSED || n_harmed > 0 ? "warning" : "info";
 }
 
 /* Returns: (nullable) the segment that has all hosts of the incident. */
@@ -141,20 +327,24 @@ segment_of(const MskIncidentView *incident)
 }
 
 json_t *
-msk_incident_message_new(const MskIncidentView *incident, MskIncidentMessage kind, const char *id,
-                         const char *console_url)
+msk_incident_message_new(const MskIncidentView *incident, const GArray *parts,
+                         MskIncidentMessage kind, const char *id, const char *console_url)
 {
     static const char *const events[] = {[MSK_INCIDENT_BEGAN] = "incident_began",
                                          [MSK_INCIDENT_NEEDS_OPERATOR] = "incident_needs_operator",
-                                         [MSK_INCIDENT_ENDED] = "incident_ended"};
+                                         [MSK_INCIDENT_ENDED] = "incident_ended",
+                                         [MSK_INCIDENT_UPDATED] = "incident_updated"};
     static const char *const of_the_view[] = {"state", "result", "counts"};
     const MskIncidentHost *first = g_ptr_array_index(incident->hosts, 0);
     g_autofree char *url = g_strconcat(console_url, g_str_has_suffix(console_url, "/") ? "" : "/",
                                        "#/incident?id=", id, NULL);
     json_auto_t *view = msk_incident_brief_json(incident);
+    g_autoptr(GHashTable) outages = find_last_outages(incident);
+    const Message message = {incident, parts, kind, outages};
+    g_autofree char *summary = summary_of(&message);
     json_t *hosts = json_array();
     json_t *self =
-        msk_message_body_new(events[kind], level_of(incident), incident->title,
+        msk_message_body_new(events[kind], level_of(&message), summary,
                              incident->hosts->len == 1 ? first->name : NULL, segment_of(incident));
 
     for (unsigned i = 0; i < incident->hosts->len; i++) {
@@ -167,6 +357,7 @@ msk_incident_message_new(const MskIncidentView *incident, MskIncidentMessage kin
     msk_json_put(self, "needs_operator", json_boolean(incident->state == MSK_NEEDS_OPERATOR));
     msk_json_put(self, "hosts", hosts);
     msk_json_put(self, "url", msk_json_text(url));
-    msk_json_put(self, "lines", describe(incident));
+    msk_json_put(self, "lines", describe(&message, id));
+    msk_json_put(self, "instances", list_instances(&message));
     return self;
 }

@@ -6,6 +6,7 @@
 #include "operate/alerts/next_message.h"
 #include "operate/incident/incident.h"
 
-/** msk_incident_message_new: @id: as in its first message. Returns: (transfer full) */
-json_t *msk_incident_message_new(const MskIncidentView *incident, MskIncidentMessage kind,
-                                 const char *id, const char *console_url);
+/** msk_incident_message_new: @parts: (element-type MskIncidentPart) with their news.
+ *  @id: as in its first message. Returns: (transfer full) */
+json_t *msk_incident_message_new(const MskIncidentView *incident, const GArray *parts,
+                                 MskIncidentMessage kind, const char *id, const char *console_url);

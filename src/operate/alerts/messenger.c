@@ -3,11 +3,11 @@
 
 #include "base/task.h"
 #include "config/observer_option.h"
-#include "engine/host/wait.h"
 #include "operate/alerts/incident_message.h"
 #include "operate/alerts/unexplained.h"
 #include "operate/views/view.h"
 #include "store/records/announced.h"
+#include "store/records/monitors.h"
 
 #define LOG_NAME "masakari.engine.alerts"
 #include "base/log.h"
@@ -34,77 +34,6 @@ struct MskMessenger {
     GCond changed;
     bool is_stopped;
 };
-
-/* ---- the facts of an incident ------------------------------------------------------------ */
-
-/* Returns: (static) the same through all attempts that fail alike. */
-static const char *
-need_of_host(const MskIncidentHost *host)
-{
-    const MskHostRecord *record = host->record;
-
-    /* Both are news, whatever was told before. */
-    if (host->prevention != NULL || host->is_isolated) {
-        return host->prevention != NULL ? "power-off" : "isolated";
-    }
-    if (!msk_host_state_is_undecided(record->state)) {
-        return msk_host_state_name(record->state);
-    }
-    return msk_wait_type(msk_stored_wait(record))->is_hold ? "hold" : "proof";
-}
-
-static void
-add_needs(json_t *needs, const MskIncidentHost *host)
-{
-    g_autofree char *key =
-        g_strconcat(host->uuid, " ", host->is_current ? need_of_host(host) : "instances", NULL);
-    g_autofree char *hold = g_strconcat(host->uuid, " hold", NULL);
-
-    msk_json_put(needs, key,
-                 host->is_current && host->prevention != NULL
-                     ? json_integer(host->next_at_us / G_USEC_PER_SEC)
-                     : json_true());
-    if (host->prevention != NULL) {
-        msk_json_put(needs, hold, json_true()); /* the pause that prevents it is no news */
-    }
-    for (unsigned i = 0; i < host->entries->len; i++) {
-        const MskHistoryEntry *entry = g_ptr_array_index(host->entries, i);
-
-        if (entry->failure <= MSK_FAILURE_HANG && entry->result == MSK_ENTRY_NEEDS_OPERATOR &&
-            entry->outages->len > 0) {
-            msk_json_put(needs, ((const MskOutage *) entry->outages->pdata[0])->uuid, json_true());
-        }
-    }
-}
-
-static MskIncidentMessage
-choose_message(MskIncidentMemory *memory, const MskIncidentView *incident, int64_t now_us)
-{
-    json_auto_t *failures = json_object();
-    json_auto_t *needs = json_object();
-    MskIncidentFacts facts = {.end_s = incident->end_us / G_USEC_PER_SEC,
-                              .is_harmless = incident->state == MSK_CLOSED &&
-                                             incident->instances->len ==
-                                                 incident->counts.n[MSK_AFFECTED_NOT_NEEDED],
-                              .is_counted = incident->counts.hosts_not_counted == 0,
-                              .is_power_cut = msk_incident_is_power_cut(incident),
-                              .failures = failures,
-                              .needs = needs};
-
-    for (unsigned i = 0; i < incident->hosts->len; i++) {
-        const MskIncidentHost *host = g_ptr_array_index(incident->hosts, i);
-
-        /* After a power cut the hosts boot one by one, which is no further failure. */
-        if (host->failure > MSK_FAILURE_HANG && host->failure != MSK_FAILURE_REBOOT) {
-            msk_json_put(failures, host->uuid, json_true());
-        }
-        facts.may_be_isolated |= host->may_be_isolated;
-        if (host->state == MSK_NEEDS_OPERATOR) {
-            add_needs(needs, host);
-        }
-    }
-    return msk_next_message(memory, &facts, now_us / G_USEC_PER_SEC);
-}
 
 /* ---- a round ----------------------------------------------------------------------------- */
 
@@ -145,6 +74,30 @@ is_history(const MskIncidentView *incident, const MskIncidentMemory *memory,
            incident->end_us < MAX(announced->since_us, announced->now_us - RECENT_US);
 }
 
+static gboolean
+is_overdue(G_GNUC_UNUSED void *host_uuid, void *presence, G_GNUC_UNUSED void *data)
+{
+    return GPOINTER_TO_INT(presence) == MSK_MONITOR_OVERDUE;
+}
+
+/* After a power cut of a small site, only one host with instances may have come back so far. */
+static bool
+suspect_power_cut(const MskMessenger *self, const MskIncidentView *incident, int64_t now_us,
+                  MskIncidentFacts *facts, GError **error)
+{
+    g_autoptr(GHashTable) monitors = NULL;
+
+    if (incident->end_us == 0 || now_us - incident->end_us > 2 * G_TIME_SPAN_MINUTE ||
+        msk_incident_count_boots(incident) != 1) {
+        return true;
+    }
+    if (msk_store_monitor_presence(self->store, &monitors, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    facts->is_power_cut = g_hash_table_find(monitors, is_overdue, NULL) != NULL;
+    return true;
+}
+
 static bool
 announce_incidents(const MskMessenger *self, const MskAnnounced *announced, GError **error)
 {
@@ -159,11 +112,17 @@ announce_incidents(const MskMessenger *self, const MskAnnounced *announced, GErr
         if (is_history(incident, &memory, announced)) {
             continue;
         }
-        MskIncidentMessage kind = choose_message(&memory, incident, announced->now_us);
+        g_auto(MskIncidentFacts) facts = msk_incident_facts(incident);
+
+        if (!suspect_power_cut(self, incident, announced->now_us, &facts, error)) {
+            return false;
+        }
+        MskIncidentMessage kind =
+            msk_next_message(&memory, &facts, announced->now_us / G_USEC_PER_SEC);
 
         if (kind != MSK_NO_MESSAGE) {
-            msk_json_push(messages,
-                          msk_incident_message_new(incident, kind, id, self->console_url));
+            msk_json_push(messages, msk_incident_message_new(incident, facts.parts, kind, id,
+                                                             self->console_url));
         }
         msk_json_push(memories, msk_incident_memory_json(&memory));
     }
@@ -296,8 +255,6 @@ msk_messenger_start(const MskConfig *config, MskStore *store)
     /* Without checks of its own, this engine still sees the findings of the others. */
     self->unexplained.interval_us =
         interval_s > 0 ? interval_s * G_USEC_PER_SEC : G_TIME_SPAN_MINUTE;
-    self->unexplained.startup_grace_us =
-        msk_config_int(config, "host_failure", "startup_grace") * G_USEC_PER_SEC;
     g_mutex_init(&self->lock);
     g_cond_init(&self->changed);
     self->task = msk_task_start("messenger", run, self);

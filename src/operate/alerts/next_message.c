@@ -1,28 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operate/alerts/next_message.h"
 
+#include "operate/views/view.h"
+
 enum {
     GATHER_S = 2,     /* for the other hosts of a rack, and for a state that passes */
     COUNT_S = 5,      /* the longest wait for the list of a host's instances */
     HEARTBEAT_S = 20, /* the same for a host's storage heartbeat */
     RESTART_S = 8,    /* an instance that is back by then gets one message */
     QUIET_S = 60,     /* a failure within this time would continue the incident */
-    GROWTH_S = 120,
-    WARNING_S = 130, /* an operator gets two minutes to prevent a power-off */
+    POWER_CUT_S = 75, /* the engine finds a host missing that has not booted with the others */
+    WINDOW_S = 120,   /* the hosts or needs that follow a first one share a message */
+    WARNING_S = 130,  /* an operator gets two minutes to prevent a power-off */
 };
 
-#define FORMAT "{s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:O}"
+#define UNCOUNTED (-1)
+
+/* ---- the memory -------------------------------------------------------------------------- */
 
 MskIncidentMemory
 msk_incident_memory_read(json_t *json)
 {
     MskIncidentMemory self = {0};
-    json_auto_t *told = NULL;
+    json_t *told = NULL;
 
-    /* What cannot be read is announced again. */
-    (void) json_unpack(json, FORMAT, "start", &self.start_s, "seen", &self.seen_s, "sent",
-                       &self.sent_s, "end", &self.end_s, "need_seen", &self.need_seen_s,
-                       "need_sent", &self.need_sent_s, "last", &self.last, "told", &told);
+    /* What cannot be read is announced again. Release 0.6.0 has not stored the last four. */
+    (void) json_unpack(json, "{s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s?I, s?I, s?I, s?I}",
+                       "start", &self.start_s, "seen", &self.seen_s, "sent", &self.sent_s, "end",
+                       &self.end_s, "need_seen", &self.need_seen_s, "need_sent", &self.need_sent_s,
+                       "last", &self.last, "told", &told, "host_seen", &self.host_seen_s,
+                       "instance_seen", &self.instance_seen_s, "window", &self.window_s, "series",
+                       &self.series_s);
     self.told = json_is_object(told) ? json_copy(told) : json_object();
     return self;
 }
@@ -30,15 +38,90 @@ msk_incident_memory_read(json_t *json)
 json_t *
 msk_incident_memory_json(const MskIncidentMemory *self)
 {
-    return json_pack(FORMAT, "start", self->start_s, "seen", self->seen_s, "sent", self->sent_s,
-                     "end", self->end_s, "need_seen", self->need_seen_s, "need_sent",
-                     self->need_sent_s, "last", self->last, "told", self->told);
+    return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:O, s:I, s:I, s:I, s:I}", "start",
+                     self->start_s, "seen", self->seen_s, "sent", self->sent_s, "end", self->end_s,
+                     "need_seen", self->need_seen_s, "need_sent", self->need_sent_s, "last",
+                     self->last, "told", self->told, "host_seen", self->host_seen_s,
+                     "instance_seen", self->instance_seen_s, "window", self->window_s, "series",
+                     self->series_s);
 }
 
 void
 msk_incident_memory_clear(MskIncidentMemory *self)
 {
     g_clear_pointer(&self->told, json_decref);
+}
+
+/* What the last message has said of a part. */
+typedef struct {
+    bool exists;
+    json_int_t end_s;
+    json_int_t n_outages; /* or UNCOUNTED */
+    json_int_t progress_s;
+} Told;
+
+/* Release 0.6.0 has stored only "true". */
+static Told
+recall(const MskIncidentMemory *memory, const MskIncidentPart *part)
+{
+    const json_t *stored = json_object_get(memory->told, part->key);
+
+    return (Told){stored != NULL, json_integer_value(json_array_get(stored, 0)),
+                  json_is_array(stored) ? json_integer_value(json_array_get(stored, 1)) : UNCOUNTED,
+                  json_integer_value(json_array_get(stored, 2))};
+}
+
+static void
+remember(MskIncidentMemory *memory, const MskIncidentPart *part, Told told)
+{
+    told.n_outages = part->is_uncounted ? UNCOUNTED : (json_int_t) part->n_outages;
+    msk_json_put(memory->told, part->key,
+                 json_pack("[I, I, I]", told.end_s, told.n_outages, told.progress_s));
+}
+
+/* ---- what is new ------------------------------------------------------------------------- */
+
+static MskIncidentPart *
+part_at(const MskIncidentFacts *facts, unsigned i)
+{
+    return &g_array_index(facts->parts, MskIncidentPart, i);
+}
+
+static MskPartNews
+news_of(const MskIncidentPart *part, Told told)
+{
+    bool was_open = told.exists && told.end_s == 0;
+
+    if (part->end_s == 0) {
+        /* A host can come back and fail again while one of its instances waits all the time. */
+        bool has_grown = told.n_outages != UNCOUNTED && part->n_outages > told.n_outages;
+
+        if (!was_open || has_grown) {
+            return MSK_NEWS_OF_FAILURE;
+        }
+        return !part->is_recovering && part->progress_s > told.progress_s ? MSK_NEWS_OF_PROGRESS
+                                                                          : MSK_NO_NEWS;
+    }
+    if (was_open) {
+        return MSK_NEWS_OF_END;
+    }
+    if (part->is_harmless || part->end_s <= told.end_s) {
+        return MSK_NO_NEWS;
+    }
+    /* A quick restart is told only by its end. */
+    return part->kind == MSK_PART_INSTANCE && !part->is_left_down ? MSK_NEWS_OF_END
+                                                                  : MSK_NEWS_OF_FAILURE;
+}
+
+static bool
+has_untold_need(const MskIncidentMemory *memory, json_t *needs)
+{
+    for (void *at = json_object_iter(needs); at != NULL; at = json_object_iter_next(needs, at)) {
+        if (json_object_get(memory->told, json_object_iter_key(at)) == NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* A clock that was set back must not hold a message up. */
@@ -48,15 +131,85 @@ has_passed(int64_t since_s, int64_t wait_s, int64_t now_s)
     return ABS(now_s - since_s) >= wait_s;
 }
 
-static bool
-has_untold(const MskIncidentMemory *memory, json_t *keys)
+/* Returns: since when a condition holds, or 0. */
+static json_int_t
+track(bool holds, json_int_t since_s, int64_t now_s)
 {
-    for (void *at = json_object_iter(keys); at != NULL; at = json_object_iter_next(keys, at)) {
-        if (json_object_get(memory->told, json_object_iter_key(at)) == NULL) {
-            return true;
+    return !holds ? 0 : since_s != 0 ? since_s : now_s;
+}
+
+static void
+find_news(MskIncidentMemory *memory, MskIncidentFacts *facts, int64_t now_s)
+{
+    bool has_news = false;
+    bool has_host = false;
+    bool has_instance = false;
+
+    for (unsigned i = 0; i < facts->parts->len; i++) {
+        MskIncidentPart *part = part_at(facts, i);
+        Told told = recall(memory, part);
+        bool is_of_instance = part->kind == MSK_PART_INSTANCE;
+
+        part->news = news_of(part, told);
+        has_news |= part->news != MSK_NO_NEWS;
+        has_host |= part->news == MSK_NEWS_OF_FAILURE && !is_of_instance;
+        has_instance |= part->news == MSK_NEWS_OF_FAILURE && is_of_instance;
+        if (told.exists && told.n_outages == UNCOUNTED) {
+            remember(memory, part, told); /* the list of its instances is no news */
+        }
+        if (is_of_instance && part->end_s > memory->series_s &&
+            !has_passed(memory->series_s, QUIET_S, part->end_s)) {
+            memory->series_s = part->end_s;
         }
     }
-    return false;
+    memory->seen_s = track(has_news, memory->seen_s, now_s);
+    memory->host_seen_s = track(has_host, memory->host_seen_s, now_s);
+    memory->instance_seen_s = track(has_instance, memory->instance_seen_s, now_s);
+    memory->need_seen_s = track(has_untold_need(memory, facts->needs), memory->need_seen_s, now_s);
+}
+
+/* ---- what is due ------------------------------------------------------------------------- */
+
+/* Returns: how long the message about the new failures of hosts waits for what it has to say. */
+static int64_t
+wait_for_hosts_s(const MskIncidentMemory *memory, const MskIncidentFacts *facts)
+{
+    bool has_need = memory->need_seen_s != 0;
+    int64_t wait_s = has_need ? GATHER_S : 0;
+
+    for (unsigned i = 0; i < facts->parts->len; i++) {
+        const MskIncidentPart *part = part_at(facts, i);
+
+        if (part->news == MSK_NEWS_OF_FAILURE && part->kind == MSK_PART_HOST) {
+            wait_s = MAX(wait_s, part->may_be_isolated && !has_need ? HEARTBEAT_S
+                                 : part->is_uncounted               ? COUNT_S
+                                                                    : GATHER_S);
+        }
+    }
+    return wait_s != 0 ? wait_s : RESTART_S;
+}
+
+/* Any message has all news, so none is sent before these are complete. */
+static bool
+is_gathering(const MskIncidentMemory *memory, const MskIncidentFacts *facts, int64_t now_s)
+{
+    return memory->host_seen_s != 0 &&
+           !has_passed(memory->host_seen_s, wait_for_hosts_s(memory, facts), now_s);
+}
+
+static bool
+is_host_due(const MskIncidentMemory *memory, int64_t now_s)
+{
+    return memory->host_seen_s != 0 && has_passed(memory->window_s, WINDOW_S, now_s);
+}
+
+static bool
+is_instance_due(const MskIncidentMemory *memory, int64_t now_s)
+{
+    bool is_in_series = !has_passed(memory->series_s, QUIET_S, memory->instance_seen_s);
+
+    return memory->instance_seen_s != 0 &&
+           has_passed(memory->instance_seen_s, is_in_series ? QUIET_S : RESTART_S, now_s);
 }
 
 static bool
@@ -73,79 +226,139 @@ is_power_off_near(const MskIncidentMemory *memory, json_t *needs, int64_t now_s)
     return false;
 }
 
-/* A series of crashes ends after each restart. So only its first end is announced at once. */
 static bool
-is_end_due(const MskIncidentMemory *memory, const MskIncidentFacts *facts, int64_t now_s)
+is_need_due(const MskIncidentMemory *memory, const MskIncidentFacts *facts, int64_t now_s)
 {
-    if (facts->is_power_cut && !has_passed(facts->end_s, QUIET_S, now_s)) {
+    return memory->need_seen_s != 0 && has_passed(memory->need_seen_s, GATHER_S, now_s) &&
+           (has_passed(memory->need_sent_s, WINDOW_S, now_s) ||
+            is_power_off_near(memory, facts->needs, now_s));
+}
+
+/* The hosts of a rack or of a power cut share one message for their ends. */
+static bool
+is_sibling_recovering(const MskIncidentFacts *facts, const MskIncidentPart *part)
+{
+    for (unsigned i = 0; i < facts->parts->len; i++) {
+        const MskIncidentPart *other = part_at(facts, i);
+
+        if (other->is_recovering && (!has_passed(other->start_s, WINDOW_S, part->start_s) ||
+                                     (facts->is_power_cut && part->kind == MSK_PART_BOOT))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+has_end_lasted(const MskIncidentMemory *memory, const MskIncidentFacts *facts,
+               const MskIncidentPart *part, int64_t now_s)
+{
+    if (part->news == MSK_NEWS_OF_PROGRESS) {
+        return has_passed(part->progress_s, QUIET_S, now_s);
+    }
+    if (part->kind == MSK_PART_INSTANCE && !has_passed(memory->series_s, QUIET_S, now_s)) {
         return false;
     }
-    if (memory->last == MSK_NO_MESSAGE) {
-        return !facts->is_harmless && (has_passed(facts->end_s, GATHER_S, now_s) ||
-                                       has_passed(memory->seen_s, RESTART_S, now_s));
+    return has_passed(part->end_s,
+                      facts->is_power_cut && part->kind == MSK_PART_BOOT ? POWER_CUT_S : GATHER_S,
+                      now_s);
+}
+
+static bool
+is_update_due(const MskIncidentMemory *memory, const MskIncidentFacts *facts, int64_t now_s)
+{
+    if (memory->last == MSK_NO_MESSAGE || memory->last == MSK_INCIDENT_ENDED ||
+        (memory->last == MSK_INCIDENT_UPDATED && !has_passed(memory->sent_s, QUIET_S, now_s))) {
+        return false;
     }
-    return (memory->last != MSK_INCIDENT_ENDED || facts->end_s > memory->end_s) &&
-           has_passed(facts->end_s, memory->end_s == 0 ? GATHER_S : QUIET_S, now_s);
+    for (unsigned i = 0; i < facts->parts->len; i++) {
+        const MskIncidentPart *part = part_at(facts, i);
+
+        if (part->news >= MSK_NEWS_OF_PROGRESS && has_end_lasted(memory, facts, part, now_s) &&
+            !is_sibling_recovering(facts, part)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static MskIncidentMessage
 choose_while_open(const MskIncidentMemory *memory, const MskIncidentFacts *facts, int64_t now_s)
 {
-    bool has_new_host = has_untold(memory, facts->failures);
-    bool has_new_need = memory->need_seen_s != 0;
+    bool is_due = is_host_due(memory, now_s) || is_instance_due(memory, now_s) ||
+                  is_need_due(memory, facts, now_s) || is_update_due(memory, facts, now_s);
 
+    if (!is_due || is_gathering(memory, facts, now_s)) {
+        return MSK_NO_MESSAGE;
+    }
     if (memory->last == MSK_NO_MESSAGE || memory->last == MSK_INCIDENT_ENDED) {
-        int64_t wait_s = facts->may_be_isolated && !has_new_need && memory->last == MSK_NO_MESSAGE
-                             ? HEARTBEAT_S
-                         : has_new_host || has_new_need   ? (facts->is_counted ? GATHER_S : COUNT_S)
-                         : memory->last == MSK_NO_MESSAGE ? RESTART_S
-                                                          : QUIET_S;
-
-        return has_passed(memory->seen_s, wait_s, now_s) ? MSK_INCIDENT_BEGAN : MSK_NO_MESSAGE;
+        return MSK_INCIDENT_BEGAN;
     }
-    if (has_new_need) {
-        return has_passed(memory->need_seen_s, GATHER_S, now_s) &&
-                       (has_passed(memory->need_sent_s, GROWTH_S, now_s) ||
-                        is_power_off_near(memory, facts->needs, now_s))
-                   ? MSK_INCIDENT_NEEDS_OPERATOR
-                   : MSK_NO_MESSAGE;
-    }
-    return has_new_host && has_passed(memory->sent_s, GROWTH_S, now_s) ? MSK_INCIDENT_BEGAN
-                                                                       : MSK_NO_MESSAGE;
+    return memory->need_seen_s != 0                                   ? MSK_INCIDENT_NEEDS_OPERATOR
+           : memory->host_seen_s != 0 || memory->instance_seen_s != 0 ? MSK_INCIDENT_BEGAN
+                                                                      : MSK_INCIDENT_UPDATED;
 }
 
-/* Returns: since when a condition holds, or 0. */
-static json_int_t
-track(bool holds, json_int_t since_s, int64_t now_s)
+/* A series of crashes ends after each restart. So only its first end is announced at once, and an
+ * instance that is left down does not wait for its last. */
+static bool
+is_end_due(const MskIncidentMemory *memory, const MskIncidentFacts *facts, int64_t now_s)
 {
-    return !holds ? 0 : since_s != 0 ? since_s : now_s;
+    if (facts->is_power_cut && !has_passed(facts->end_s, POWER_CUT_S, now_s)) {
+        return false;
+    }
+    if (memory->last == MSK_NO_MESSAGE) {
+        return !facts->is_harmless &&
+               (has_passed(facts->end_s, GATHER_S, now_s) ||
+                (memory->seen_s != 0 && has_passed(memory->seen_s, RESTART_S, now_s)));
+    }
+    return (memory->last != MSK_INCIDENT_ENDED || facts->end_s > memory->end_s) &&
+           (has_passed(facts->end_s, memory->end_s == 0 ? GATHER_S : QUIET_S, now_s) ||
+            is_instance_due(memory, now_s));
+}
+
+/* ---- the message ------------------------------------------------------------------------- */
+
+static void
+note_sent(MskIncidentMemory *memory, const MskIncidentFacts *facts, MskIncidentMessage message,
+          int64_t now_s)
+{
+    /* These need only memory. A need that the message lacks is news when it returns. */
+    (void) json_object_clear(memory->told);
+    (void) json_object_update(memory->told, facts->needs);
+    for (unsigned i = 0; i < facts->parts->len; i++) {
+        const MskIncidentPart *part = part_at(facts, i);
+
+        remember(memory, part, (Told){.end_s = part->end_s, .progress_s = part->progress_s});
+        if (part->kind == MSK_PART_INSTANCE && part->news != MSK_NO_NEWS) {
+            memory->series_s = now_s;
+        }
+    }
+    if (message == MSK_INCIDENT_ENDED) {
+        memory->end_s = facts->end_s;
+        memory->window_s = 0;
+    } else if (memory->host_seen_s != 0 &&
+               has_passed(memory->window_s, WINDOW_S, memory->host_seen_s)) {
+        memory->window_s = now_s;
+    }
+    if (json_object_size(facts->needs) == 0 || memory->need_seen_s != 0) {
+        memory->need_sent_s = memory->need_seen_s != 0 ? now_s : 0;
+    }
+    memory->seen_s = memory->host_seen_s = memory->instance_seen_s = memory->need_seen_s = 0;
+    memory->sent_s = now_s;
+    memory->last = (int) message;
 }
 
 MskIncidentMessage
-msk_next_message(MskIncidentMemory *memory, const MskIncidentFacts *facts, int64_t now_s)
+msk_next_message(MskIncidentMemory *memory, MskIncidentFacts *facts, int64_t now_s)
 {
-    bool is_open = facts->end_s == 0;
-
-    memory->seen_s = track(is_open || memory->last != MSK_INCIDENT_ENDED, memory->seen_s, now_s);
-    memory->need_seen_s = track(has_untold(memory, facts->needs), memory->need_seen_s, now_s);
-    MskIncidentMessage message = is_open ? choose_while_open(memory, facts, now_s)
+    find_news(memory, facts, now_s);
+    MskIncidentMessage message = facts->end_s == 0 ? choose_while_open(memory, facts, now_s)
                                  : is_end_due(memory, facts, now_s) ? MSK_INCIDENT_ENDED
                                                                     : MSK_NO_MESSAGE;
 
-    if (message == MSK_NO_MESSAGE) {
-        return message;
+    if (message != MSK_NO_MESSAGE) {
+        note_sent(memory, facts, message, now_s);
     }
-    /* These need only memory. */
-    if (!is_open) {
-        (void) json_object_clear(memory->told); /* the same need would be news again */
-        memory->end_s = facts->end_s;
-        memory->seen_s = 0;
-    }
-    (void) json_object_update(memory->told, facts->failures);
-    (void) json_object_update(memory->told, facts->needs);
-    memory->need_sent_s = memory->need_seen_s != 0 ? now_s : memory->need_sent_s;
-    memory->need_seen_s = 0;
-    memory->sent_s = now_s;
-    memory->last = (int) message;
     return message;
 }

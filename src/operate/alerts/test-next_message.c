@@ -11,67 +11,143 @@
 
 typedef struct {
     const char *name;
-    /* "SECOND:STATE". A small letter is a failed host, and a capital one a need. "?" is not
-     * counted,
-     * "." has ended, "-" is harmless, "!" a power cut, and with "~" an instance crashes and is back
-     * every 4 s. With "%" a storage heartbeat is being read. The need "P" is a power-off in second
-     * 200. */
+    /* "SECOND:STATE". A state lists the parts that are open, and the needs; the other parts have
+     * ended. "a" to "m" are failed hosts, "r" to "t" hosts that have booted, "x" to "z" crashed
+     * instances, and a capital letter is a need of that part. The need "P" is a power-off in second
+     * 200. "=" leaves the parts that end down, and "-" makes them harmless. With "+" the first part
+     * has a further outage, and with "*" one of its instances is back. "?" is not counted, "!" a
+     * power cut, and with "%" a storage heartbeat is being read. With "~" the instance "w" crashes
+     * every 4 s, and is back a second later. */
     const char *states;
     const char *messages;
 } Case;
 
 static const Case cases[] = {
-    {"recovered", "0:a 40:a.", "began@2 ended@42"},
+    {"recovered", "0:a 40:", "began@2 ended@42"},
     {"nova-does-not-answer", "0:a?", "began@5"},
-    {"isolated", "0:a% 5:aA 600:a.-", "began@5 ended@602"},
-    {"frozen", "0:a% 7:a 40:a.", "began@7 ended@42"},
+    {"the-list-is-no-news", "0:a? 30:a+", "began@5"},
+    {"isolated", "0:a% 5:aA 600:-", "began@5 ended@602"},
+    {"frozen", "0:a% 7:a 40:", "began@7 ended@42"},
     {"a-heartbeat-that-never-tells", "0:a%", "began@20"},
-    {"dead-bmc", "0:a 30:aA 300:a 320:a.", "began@2 needs@32 ended@322"},
-    {"needs-at-once", "0:aA 50:a.", "began@2 ended@52"},
-    {"a-need-that-passes", "0:a 30:aA 31:a 40:a.", "began@2 ended@42"},
+    {"dead-bmc", "0:a 30:aA 300:a 320:", "began@2 needs@32 ended@322"},
+    {"needs-at-once", "0:aA 50:", "began@2 ended@52"},
+    {"a-need-that-passes", "0:a 30:aA 31:a 40:", "began@2 ended@42"},
     {"attempts-fail-alike", "0:a 30:aA 200:a 210:aA 400:a 410:aA", "began@2 needs@32"},
     {"confirmed-but-no-room", "0:a 30:aA 300:a 320:aB", "began@2 needs@32 needs@322"},
-    {"a-rack", "0:a 9:ab 20:abc 30:abcA 39:abcAB 50:abcABC 400:abc.",
-     "began@2 needs@32 needs@152 ended@402"},
+    {"a-rack",
+     "0:a 9:ab 20:abc 30:abcA 39:abcAB 50:abcABC 400:", "began@2 needs@32 needs@152 ended@402"},
+    {"a-rack-is-recovered-host-by-host",
+     "0:a 9:abc 200:bc 400:c 600:", "began@2 began@122 ended@602"},
     {"a-power-off-cannot-wait", "0:aA 30:abAP", "began@2 needs@70"},
     {"a-power-off-is-near-at-once", "0:aA 100:abAP", "began@2 needs@102"},
-    {"a-further-host", "0:aA 300:abA", "began@2 began@300"},
-    {"a-host-right-after-the-end", "0:a 20:a. 50:ab 70:ab.", "began@2 ended@22 began@52 ended@130"},
-    {"a-short-false-alarm", "0:a 1:a.-", ""},
-    {"a-false-alarm", "0:a 20:a.-", "began@2 ended@22"},
-    {"a-power-cut", "0:! 20:!. 40:! 50:!.", "began@8 ended@110"},
-    {"a-crash", "0: 3:.", "ended@5"},
-    {"a-slow-restart", "0: 30:.", "began@8 ended@32"},
-    {"100-crashes", "0:~ 400:.", "ended@3 ended@460"},
-    {"a-later-restart-hangs", "0:. 20:", "ended@2 began@80"},
-    {"a-later-restart-fails", "0:A 10:. 20:A", "began@2 ended@12 began@22"},
+    {"a-host-right-after-the-end", "0:a 20: 50:b 70:", "began@2 ended@22 began@52 ended@130"},
+    {"the-same-host-right-after-the-end",
+     "0:a 20: 50:a 70:", "began@2 ended@22 began@52 ended@130"},
+    {"a-short-false-alarm", "0:a 1:-", ""},
+    {"a-false-alarm", "0:a 20:-", "began@2 ended@22"},
+    {"a-power-cut", "0:r! 20:! 40:s! 50:!", "began@8 ended@125"},
+    {"a-host-stays-off", "0:r! 20:! 65:a! 67:aA! 600:a! 700:!", "began@8 needs@69 ended@775"},
+    {"a-crash", "0:x 3:", "ended@5"},
+    {"a-slow-restart", "0:x 30:", "began@8 ended@32"},
+    {"100-crashes", "0:~ 400:", "ended@3 ended@457"},
+    {"a-crash-is-left-down-among-them", "0:~ 100:x~ 101:=~ 400:", "ended@3 began@160 ended@457"},
+    {"a-later-restart-hangs", "0:x 1: 20:x", "ended@3 began@80"},
+    {"a-later-restart-fails", "0:xX 10: 20:xX", "began@2 ended@12 began@22"},
+    {"a-host-after-an-open-crash", "0:x 20:ax", "began@8 began@22"},
+
+    /* An instance of "a" waits for ever. */
+    {"a-further-host", "0:aA 300:abA 340:aA", "began@2 began@302 updated@342"},
+    {"it-fails-again", "0:aA 300:abA 340:aA 500:abA", "began@2 began@302 updated@342 began@502"},
+    {"the-next-two-minutes", "0:aA 300:abA 310:abcA 350:abcdA 500:aA",
+     "began@2 began@302 began@422 updated@502"},
+    {"a-host-that-was-recovered-meanwhile", "0:aA 30:abA 40:aA", "began@2 began@122"},
+    {"a-reboot", "0:aA 300:arA 340:aA", "began@2 began@308 updated@342"},
+    {"a-short-false-alarm-meanwhile", "0:aA 300:abA 301:aA-", "began@2"},
+    {"a-restart", "0:aA 300:axA 303:aA", "began@2 updated@305"},
+    {"a-crash-is-left-down", "0:aA 300:axA 301:aA=", "began@2 began@308"},
+    {"100-crashes-meanwhile", "0:aA 200:aA~ 600:aA", "began@2 updated@203 updated@657"},
+    {"its-host-fails-again", "0:aA 300:aA+", "began@2 began@302"},
+    {"its-other-instance-is-back", "0:aA 300:aA*", "began@2 updated@360"},
+    {"a-need-returns-after-no-action", "0:aA 200:ab 230:abA", "began@2 began@202 needs@232"},
 };
 
+static MskIncidentPart *
+find_or_add(MskIncidentFacts *facts, char name)
+{
+    for (unsigned i = 0; i < facts->parts->len; i++) {
+        if (g_array_index(facts->parts, MskIncidentPart, i).key[0] == name) {
+            return &g_array_index(facts->parts, MskIncidentPart, i);
+        }
+    }
+    MskIncidentPart part = {.key = g_strnfill(1, name),
+                            .kind = name >= 'w'   ? MSK_PART_INSTANCE
+                                    : name >= 'r' ? MSK_PART_BOOT
+                                                  : MSK_PART_HOST,
+                            .end_s = 1};
+
+    g_array_append_val(facts->parts, part);
+    return &g_array_index(facts->parts, MskIncidentPart, facts->parts->len - 1);
+}
+
+static bool
+has(const char *state, int sign)
+{
+    return strchr(state, sign) != NULL;
+}
+
+static void
+apply_to_part(MskIncidentPart *part, const char *state, int64_t since_s, int64_t now_s)
+{
+    char name = part->key[0];
+    bool is_open = name == 'w' ? has(state, '~') && now_s % 4 == 0 : has(state, name);
+
+    if (is_open && part->end_s != 0) {
+        *part = (MskIncidentPart){.key = part->key, .kind = part->kind, .start_s = now_s};
+    } else if (!is_open && part->end_s == 0) {
+        part->end_s = now_s;
+        part->is_harmless = has(state, '-');
+        part->is_left_down = has(state, '=') && name != 'w';
+    }
+    part->is_recovering = is_open && !has(state, g_ascii_toupper(name));
+    part->is_uncounted = has(state, '?');
+    part->may_be_isolated = has(state, '%');
+    part->n_outages = has(state, '+') && name == state[0] ? 2 : 1;
+    part->progress_s = has(state, '*') ? since_s : 0;
+}
+
+static void
+apply(MskIncidentFacts *facts, const char *state, int64_t since_s, int64_t now_s)
+{
+    g_assert_cmpint(json_object_clear(facts->needs), ==, 0);
+    for (const char *at = state; *at != '\0'; at++) {
+        const char key[] = {*at, '\0'};
+
+        if (g_ascii_islower(*at) || *at == '~') {
+            (void) find_or_add(facts, *at == '~' ? 'w' : *at); /* it is set below */
+        } else if (g_ascii_isupper(*at)) {
+            json_t *value = *at == 'P' ? json_integer(EPOCH_S + 200) : json_true();
+
+            g_assert_cmpint(json_object_set_new(facts->needs, key, value), ==, 0);
+        }
+    }
+    int64_t end_s = 0;
+
+    for (unsigned i = 0; i < facts->parts->len; i++) {
+        MskIncidentPart *part = &g_array_index(facts->parts, MskIncidentPart, i);
+
+        apply_to_part(part, state, since_s, now_s);
+        end_s = MAX(end_s, part->end_s != 0 ? part->end_s : INT64_MAX);
+    }
+    facts->end_s = end_s != INT64_MAX ? end_s : 0;
+    facts->is_harmless = has(state, '-');
+    facts->is_power_cut = has(state, '!');
+}
+
 static MskIncidentMessage
-step(json_t **stored, const char *state, int64_t since_s, int64_t now_s)
+step(json_t **stored, MskIncidentFacts *facts, int64_t now_s)
 {
     g_auto(MskIncidentMemory) memory = msk_incident_memory_read(*stored);
-    json_auto_t *failures = json_object();
-    json_auto_t *needs = json_object();
-    MskIncidentFacts facts = {.end_s = strchr(state, '.') != NULL ? since_s : 0,
-                              .is_harmless = strchr(state, '-') != NULL,
-                              .is_counted = strchr(state, '?') == NULL,
-                              .is_power_cut = strchr(state, '!') != NULL,
-                              .may_be_isolated = strchr(state, '%') != NULL,
-                              .failures = failures,
-                              .needs = needs};
-
-    if (strchr(state, '~') != NULL && now_s % 4 != 0) {
-        facts.end_s = now_s - now_s % 4 + 1;
-    }
-    for (const char *at = state; g_ascii_isalpha(*at); at++) {
-        const char key[] = {*at, '\0'};
-        json_t *value = *at == 'P' ? json_integer(EPOCH_S + 200) : json_true();
-
-        g_assert_cmpint(json_object_set_new(g_ascii_islower(*at) ? failures : needs, key, value),
-                        ==, 0);
-    }
-    MskIncidentMessage message = msk_next_message(&memory, &facts, now_s);
+    MskIncidentMessage message = msk_next_message(&memory, facts, now_s);
 
     json_decref(*stored);
     *stored = msk_incident_memory_json(&memory);
@@ -79,21 +155,37 @@ step(json_t **stored, const char *state, int64_t since_s, int64_t now_s)
 }
 
 static void
+test_the_memory_of_0_6_0_is_kept(void)
+{
+    json_auto_t *stored = json_loads("{\"start\": 999000, \"seen\": 999000, \"sent\": 999002, "
+                                     "\"end\": 0, \"need_seen\": 0, \"need_sent\": 999002, "
+                                     "\"last\": 1, \"told\": {\"a\": true, \"A\": true}}",
+                                     0, NULL);
+    g_auto(MskIncidentFacts) facts = msk_incident_facts_new();
+
+    for (int64_t now_s = EPOCH_S; now_s < EPOCH_S + 200; now_s++) {
+        apply(&facts, "aA", EPOCH_S, now_s);
+        g_assert_cmpint(step(&stored, &facts, now_s), ==, MSK_NO_MESSAGE);
+    }
+}
+
+static void
 test_case(const void *data)
 {
-    static const char *const words[] = {NULL, "began", "needs", "ended"};
+    static const char *const words[] = {NULL, "began", "needs", "ended", "updated"};
     const Case *one = data;
     g_auto(GStrv) states = g_strsplit(one->states, " ", -1);
     g_autoptr(GString) sent = g_string_new(NULL);
     json_auto_t *stored = NULL;
+    g_auto(MskIncidentFacts) facts = msk_incident_facts_new();
 
     for (char **state = states; *state != NULL; state++) {
         int64_t from_s = g_ascii_strtoll(*state, NULL, 10);
         int64_t until_s = state[1] != NULL ? g_ascii_strtoll(state[1], NULL, 10) : 900;
 
         for (int64_t now_s = from_s; now_s < until_s; now_s++) {
-            const char *word =
-                words[step(&stored, strchr(*state, ':') + 1, EPOCH_S + from_s, EPOCH_S + now_s)];
+            apply(&facts, strchr(*state, ':') + 1, EPOCH_S + from_s, EPOCH_S + now_s);
+            const char *word = words[step(&stored, &facts, EPOCH_S + now_s)];
 
             if (word != NULL) {
                 g_string_append_printf(sent, "%s%s@%d", sent->len > 0 ? " " : "", word,
@@ -114,5 +206,6 @@ main(int argc, char **argv)
 
         g_test_add_data_func(path, &cases[i], test_case);
     }
+    g_test_add_func("/next_message/the-memory-of-0.6.0-is-kept", test_the_memory_of_0_6_0_is_kept);
     return g_test_run();
 }

@@ -1,37 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "operate/alerts/unexplained.h"
 
+#include "operate/alerts/incident_parts.h"
+
 /* In intervals of the checks. */
-enum { BEFORE_FAILURE = 2, AFTER_FAILURE = 5 };
+enum { BEFORE_FAILURE = 2, AFTER_FAILURE = 5, AFTER_POWER_CUT = 12 };
 
 static const char *const first_signs[] = {"monitor_dead",      "host_silent", "compute_down",
                                           "no_check_ins",      "no_quorum",   "host_unwatched",
                                           "nova_service_down", NULL};
 
-bool
-msk_incident_is_power_cut(const MskIncidentView *incident)
-{
-    unsigned n_booted = 0;
-
-    for (unsigned i = 0; i < incident->hosts->len; i++) {
-        const MskIncidentHost *host = g_ptr_array_index(incident->hosts, i);
-
-        n_booted += host->failure == MSK_FAILURE_REBOOT ? 1 : 0;
-    }
-    return n_booted > 1;
-}
-
-/* A host that stays off after a power cut is found missing only when it has had time to boot. */
+/* After a power cut the hosts and the services come back one by one. */
 static int64_t
 wait_for_boot_us(const MskUnexplained *self, const MskSituation *situation,
                  const MskFinding *finding)
 {
+    int64_t wait_us = AFTER_POWER_CUT * self->interval_us;
+
     for (unsigned i = 0; i < situation->incidents->len; i++) {
         const MskIncidentView *one = g_ptr_array_index(situation->incidents, i);
 
-        if (g_strv_contains(first_signs, finding->name) && msk_incident_is_power_cut(one) &&
-            (one->end_us == 0 || finding->since.wall_us < one->end_us + self->startup_grace_us)) {
-            return self->startup_grace_us + AFTER_FAILURE * self->interval_us;
+        if (g_strv_contains(first_signs, finding->name) && msk_incident_count_boots(one) > 1 &&
+            (one->end_us == 0 || finding->since.wall_us < one->end_us + wait_us)) {
+            return wait_us;
         }
     }
     return 0;

@@ -12,12 +12,8 @@
 
 typedef struct {
     int64_t interval_us; /* of the checks */
-    int64_t startup_grace_us;
-    GHashTable *due; /* (nullable) the identity of a waiting finding to an int64_t, its time */
+    GHashTable *due;     /* (nullable) the identity of a waiting finding to an int64_t, its time */
 } MskUnexplained;
-
-/** msk_incident_is_power_cut: whether several of its hosts have booted. */
-bool msk_incident_is_power_cut(const MskIncidentView *incident);
 
 /** msk_unexplained_take: Returns: (transfer container) (element-type MskFinding) those of the
  *  situation's findings that are to be announced now. */

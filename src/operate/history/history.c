@@ -99,6 +99,7 @@ finish_entries(GPtrArray *entries, int64_t since_us, int64_t until_us)
     for (unsigned i = entries->len; i > 0; i--) {
         MskHistoryEntry *entry = g_ptr_array_index(entries, i - 1);
 
+        entry->is_urgent = entry->is_urgent && !entry->is_planned;
         entry->result = result_of(entry);
         entry->end_us = entry->result <= MSK_ENTRY_OPEN ? 0 : entry->end_us;
         g_ptr_array_sort(entry->events, msk_event_compare_times);

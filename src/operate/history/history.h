@@ -112,6 +112,7 @@ struct MskHistoryEntry {
     bool is_host_isolated;
     bool is_on_maintenance;
     bool may_be_planned; /* its host went missing during its maintenance */
+    bool is_planned;     /* it has announced its shutdown on maintenance, and is not overdue */
     bool is_listed;      /* the instances of its failed host are among the outages */
 };
 

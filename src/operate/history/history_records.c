@@ -117,6 +117,24 @@ advise_instance(const MskHistoryBuilder *self, MskHistoryEntry *entry,
     }
 }
 
+/* A host on maintenance gets absence_wait to reboot, and if it is back by then, its operator gets
+ * the same time to end the maintenance. */
+static bool
+is_planned(const MskHistoryBuilder *self, const MskOutage *outage, const MskInstanceRecord *record,
+           const MskHostRecord *host)
+{
+    const MskEvent *began = outage->last_failure;
+
+    if (began == NULL || msk_event_get(began, "back_by_us") == NULL || !host->wish.maintenance ||
+        msk_host_state_is_failed(host->state) || record->state == MSK_DOWN_STORAGE_FAILED) {
+        return false;
+    }
+    int64_t back_by_us = msk_event_time(began, "back_by_us");
+
+    return msk_to_wall(record->since, record->ahead_us).wall_us < back_by_us &&
+           msk_age_us(record->since, self->overview->now) < back_by_us - began->at_us;
+}
+
 static MskOutage *
 note_instance_record(MskHistoryBuilder *self, const MskInstanceRecord *record,
                      const MskHostRecord *host)
@@ -133,6 +151,7 @@ note_instance_record(MskHistoryBuilder *self, const MskInstanceRecord *record,
     }
     msk_history_set_text(&outage->reason, msk_down_describe(record));
     advise_instance(self, outage->entry, record, host);
+    outage->entry->is_planned |= is_planned(self, outage, record, host);
     return outage;
 }
 

@@ -371,6 +371,11 @@ sum_up(MskIncidentView *self, MskIncidentSources *sources, GError **error)
         if (!msk_incident_host_judge(host, sources, error)) {
             return false;
         }
+    }
+    msk_incident_find_doubts(self);
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        MskIncidentHost *host = g_ptr_array_index(self->hosts, i);
+
         host->text = msk_incident_host_text(host);
         msk_incident_add_sentences(host->sentences, host->instances, &host->counts);
         g_ptr_array_extend(self->instances, host->instances, NULL, NULL);

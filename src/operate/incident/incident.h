@@ -42,6 +42,7 @@ typedef struct {
     const char *outcome; /* (nullable) of the forecast; see msk_fate_name() */
     bool will_stay;
     bool lacks_room;
+    bool is_in_doubt; /* it counts as down, but its host is in doubt */
     MskDataFate disk;
     char *text;       /* (nullable) why it is not back, or will not be */
     GPtrArray *steps; /* MskNextStep */
@@ -52,10 +53,12 @@ typedef struct {
     unsigned hosts_not_counted;
     unsigned hosts_with_power; /* of those */
     unsigned hosts_spared;     /* of those, the isolated ones that are not to be evacuated */
+    unsigned hosts_in_doubt;   /* of those */
     unsigned estimated;        /* the instances on those */
     unsigned will_lose_disk;
     unsigned lost_disk;
     unsigned will_stay;
+    unsigned in_doubt; /* of those that are down */
 } MskIncidentCounts;
 
 typedef struct {
@@ -89,6 +92,8 @@ typedef struct {
     MskDeviceWord power;
     bool is_isolated;
     bool may_be_isolated; /* its storage heartbeat is about to tell */
+    bool is_in_doubt;  /* it was lost together with others, and nothing says whether it has power */
+    bool is_shut_down; /* it has announced its shutdown, and has not booted since */
 
     char *text;
     const char *next;     /* (static) (nullable) what the engine will do */
@@ -153,10 +158,38 @@ const MskIncidentView *msk_situation_find(const MskSituation *self, const char *
 /** msk_incident_host: Returns: (nullable) */
 const MskIncidentHost *msk_incident_host(const MskIncidentView *self, const char *name);
 
+/* What has happened to a host, the gravest first. */
+typedef enum {
+    MSK_TROUBLE_FAILED,
+    MSK_TROUBLE_NOT_BACK, /* after a power cut of the site */
+    MSK_TROUBLE_SILENT,
+    MSK_TROUBLE_ISOLATED,
+    MSK_TROUBLE_REPORTED, /* as failed, but it is heard */
+    MSK_TROUBLE_STORAGE,
+    MSK_TROUBLE_SERVICE,
+    MSK_TROUBLE_REBOOT,
+    MSK_TROUBLE_PLANNED,
+    MSK_TROUBLE_NONE, /* only instances have failed on it; keep last */
+} MskHostTrouble;
+
+/** msk_incident_trouble: @entry: (nullable) one of the host's. */
+MskHostTrouble msk_incident_trouble(const MskIncidentHost *host, const MskHistoryEntry *entry);
+
+typedef struct {
+    const MskIncidentHost *host;
+    const MskHistoryEntry *entry; /* (nullable) */
+} MskIncidentFailure;
+
+/** msk_incident_news_title: a title that begins with some of its failures, or with their end.
+ *  @failures: (element-type MskIncidentFailure) Returns: (transfer full) */
+char *msk_incident_news_title(const MskIncidentView *self, const GArray *failures, bool have_ended);
+
 /** msk_incident_explains: whether the finding is a mere consequence of it. No critical one is. */
 bool msk_incident_explains(const MskIncidentView *self, const MskFinding *finding);
 bool msk_situation_explains(const MskSituation *self, const MskFinding *finding);
 
+/** msk_affected_state_name: Returns: (static) for scripts. */
+const char *msk_affected_state_name(MskAffectedState state);
 /** msk_incident_json: Returns: (transfer full) */
 json_t *msk_incident_json(const MskIncidentView *self);
 /** msk_incident_brief_json: the same without hosts, instances, findings and steps. */

@@ -91,6 +91,10 @@ look_ahead(const MskIncidentHost *self, const MskIncidentHostFacts *facts,
     if (record->evidence.refuted_at.us != 0 || record->power.victim != NULL) {
         return (Outlook){.needs_operator = true};
     }
+    if (self->state == MSK_RECOVERING && self->entry != NULL && self->entry->is_planned) {
+        return (Outlook){.text = "The engine starts its instances when the host is up and you end "
+                                 "its maintenance."};
+    }
     if (self->state <= MSK_RECOVERING &&
         (record->wish.maintenance || (segment != NULL && !segment->enabled))) {
         return (Outlook){record->wish.maintenance
@@ -310,7 +314,8 @@ power_of(const MskHostRecord *record, const MskIncidentHostFacts *facts)
         (msk_host_had_power(record) && !are_devices_silent(facts))) {
         return MSK_SAID_ON;
     }
-    return msk_proof_stays_off(&proof) ? MSK_SAID_OFF : MSK_SAID_NOTHING;
+    return msk_proof_stays_off(&proof) || msk_host_has_stayed_off(record) ? MSK_SAID_OFF
+                                                                          : MSK_SAID_NOTHING;
 }
 
 static bool
@@ -348,6 +353,17 @@ take_advice(MskIncidentHost *self, const MskIncidentSources *sources)
         details != NULL ? msk_instance_names_put_in(sources->situation->names, details) : NULL;
 }
 
+/* Whether nothing is going to evacuate it. */
+static bool
+is_spared(const MskIncidentHost *self)
+{
+    const MskHostRecord *record = self->record;
+
+    return (record->wish.maintenance && record->state != MSK_HOST_EVACUATING) ||
+           (self->is_isolated && self->prevention == NULL &&
+            record->wish.fence == MSK_FENCE_BY_RULES);
+}
+
 static bool
 judge_by_record(MskIncidentHost *self, MskIncidentSources *sources, GError **error)
 {
@@ -374,10 +390,10 @@ judge_by_record(MskIncidentHost *self, MskIncidentSources *sources, GError **err
     self->prevention =
         msk_remedy_line(outlook.prevention, outlook.prevention != MSK_DO_PAUSE ? self->name : NULL);
     self->is_isolated = msk_host_is_isolated(self->record);
+    self->is_shut_down = msk_host_is_shut_down(overview, self->uuid);
     self->may_be_isolated = outlook.reads_heartbeat;
     /* The step that fences it still says what that would cost. */
-    if (self->is_isolated && self->prevention == NULL &&
-        self->record->wish.fence == MSK_FENCE_BY_RULES) {
+    if (is_spared(self)) {
         msk_incident_host_drop_forecast(self, sources->history->down);
     }
     self->state = outlook.needs_operator          ? MSK_NEEDS_OPERATOR
@@ -426,4 +442,43 @@ msk_incident_host_judge(MskIncidentHost *self, MskIncidentSources *sources, GErr
         g_clear_pointer(&self->prevention, g_free);
     }
     return true;
+}
+
+/* ---- hosts that were lost together ------------------------------------------------------- */
+
+static bool
+has_unknown_power(const MskIncidentHost *self)
+{
+    const MskHostRecord *record = self->record;
+
+    return self->is_current && !msk_host_is_alive(record) &&
+           msk_host_state_is_undecided(record->state) && record->evidence.proof_kind == NULL &&
+           !msk_is_later(record->evidence.off_at, record->evidence.missing_since) &&
+           !record->power.had_power && !record->storage.is_cause && !self->is_isolated &&
+           !self->is_shut_down && !msk_waits_at(record, MSK_WAIT_STARTUP);
+}
+
+/* A host that falls silent alone, with its BMC, has usually lost its power. Several share a switch.
+ */
+void
+msk_incident_find_doubts(MskIncidentView *self)
+{
+    unsigned n_unknown = 0;
+
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        n_unknown += has_unknown_power(g_ptr_array_index(self->hosts, i)) ? 1 : 0;
+    }
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        MskIncidentHost *host = g_ptr_array_index(self->hosts, i);
+
+        host->is_in_doubt =
+            has_unknown_power(host) && (n_unknown > 1 || host->record->power.lost_with != NULL);
+        self->counts.hosts_in_doubt += host->is_in_doubt ? host->counts.hosts_not_counted : 0;
+        for (unsigned k = 0; host->is_in_doubt && k < host->instances->len; k++) {
+            MskIncidentInstance *one = g_ptr_array_index(host->instances, k);
+
+            one->is_in_doubt = one->state == MSK_AFFECTED_DOWN;
+            self->counts.in_doubt += one->is_in_doubt ? 1 : 0;
+        }
+    }
 }

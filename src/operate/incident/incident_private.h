@@ -36,6 +36,10 @@ const char *msk_incident_instance_name(const MskIncidentInstance *self);
 /** msk_incident_host_judge: its state, what the engine will do, and the steps. */
 bool msk_incident_host_judge(MskIncidentHost *self, MskIncidentSources *sources, GError **error);
 
+/** msk_incident_find_doubts: sets is_in_doubt of its hosts, which were judged, and of their
+ *  instances. */
+void msk_incident_find_doubts(MskIncidentView *self);
+
 /* ---- incident_evidence.c ----------------------------------------------------------------- */
 
 void msk_incident_evidence_free(MskIncidentEvidence *self);

@@ -4,12 +4,28 @@
 
 #include "base/text.h"
 #include "engine/host/liveness.h"
+#include "engine/host/wait.h"
 #include "operate/incident/incident_private.h"
 #include "operate/views/down_now.h"
 #include "store/records/messages_fates.h"
 
-#define ISOLATED    "is isolated"
-#define UNANSWERING "stopped answering"
+#define ISOLATED "is isolated"
+
+/* After the name of one host, and after the number of several. */
+static const struct {
+    const char *of_one;
+    const char *of_several;
+} troubles[MSK_TROUBLE_NONE] = {
+    [MSK_TROUBLE_FAILED] = {"failed", "failed"},
+    [MSK_TROUBLE_NOT_BACK] = {"has not come back", "have not come back"},
+    [MSK_TROUBLE_SILENT] = {"stopped answering", "stopped answering"},
+    [MSK_TROUBLE_ISOLATED] = {ISOLATED, "are isolated"},
+    [MSK_TROUBLE_REPORTED] = {"was reported as failed", "were reported as failed"},
+    [MSK_TROUBLE_STORAGE] = {"lost storage", "lost storage"},
+    [MSK_TROUBLE_SERVICE] = {"lost nova-compute", "lost nova-compute"},
+    [MSK_TROUBLE_REBOOT] = {"shut down or rebooted", "shut down or rebooted"},
+    [MSK_TROUBLE_PLANNED] = {"was shut down for maintenance", "were shut down for maintenance"},
+};
 
 static const char *
 plural(unsigned n)
@@ -19,35 +35,78 @@ plural(unsigned n)
 
 /* ---- a host ------------------------------------------------------------------------------ */
 
+/* A host that returns during its maintenance ends no false alarm, but has not been evacuated.
+ * @entry: (nullable) */
 static bool
-was_only_away(const MskIncidentHost *self)
+was_only_away(const MskHistoryEntry *entry)
 {
-    return self->entry != NULL && self->entry->result == MSK_ENTRY_FALSE_ALARM;
+    if (entry == NULL ||
+        (entry->result != MSK_ENTRY_NO_OUTAGE && entry->result != MSK_ENTRY_UNKNOWN)) {
+        return entry != NULL && entry->result == MSK_ENTRY_FALSE_ALARM;
+    }
+    for (unsigned i = 0; i < entry->events->len; i++) {
+        MskEventKind kind = ((const MskEvent *) entry->events->pdata[i])->kind;
+
+        if (kind == MSK_EVENT_HOST_EVACUATING || kind == MSK_EVENT_HOST_DOWN) {
+            return false;
+        }
+    }
+    return entry->failure == MSK_FAILURE_HOST && !entry->is_of_service && entry->outages->len == 0;
 }
 
-/* Returns: (static) what has happened, after the name of one host or of several. */
-static const char *
-tell_failure(const MskIncidentHost *self)
+/* Consul or a script can report a host for another network. */
+static bool
+is_heard_after_report(const MskIncidentHost *self)
 {
-    const MskHistoryEntry *entry = self->entry;
+    const MskHostEvidence *evidence = &self->record->evidence;
 
-    if (self->failure == MSK_FAILURE_STORAGE) {
-        return "lost storage";
-    }
-    if (entry != NULL && entry->is_of_service) {
-        return "lost nova-compute";
-    }
+    return evidence->standing_report != MSK_ABSENCE_NONE && evidence->proof_kind == NULL &&
+           !self->is_isolated && !self->is_shut_down && !msk_host_is_alive(self->record) &&
+           msk_is_later(evidence->alive_at, evidence->missing_since);
+}
+
+/* Returns: MSK_TROUBLE_NONE unless its record says more than its history. */
+static MskHostTrouble
+present_trouble(const MskIncidentHost *self)
+{
     if (self->is_isolated) {
-        return ISOLATED;
+        return MSK_TROUBLE_ISOLATED;
     }
-    if (was_only_away(self) ||
+    if (msk_waits_at(self->record, MSK_WAIT_STARTUP)) {
+        return MSK_TROUBLE_NOT_BACK;
+    }
+    if (is_heard_after_report(self)) {
+        return MSK_TROUBLE_REPORTED;
+    }
+    if (self->is_in_doubt ||
         self->counts.n[MSK_AFFECTED_UNREACHABLE] + self->counts.hosts_with_power > 0) {
-        return UNANSWERING;
+        return MSK_TROUBLE_SILENT;
     }
-    return self->failure == MSK_FAILURE_REBOOT ||
+    return self->is_shut_down && self->record->wish.maintenance ? MSK_TROUBLE_REBOOT
+                                                                : MSK_TROUBLE_NONE;
+}
+
+MskHostTrouble
+msk_incident_trouble(const MskIncidentHost *host, const MskHistoryEntry *entry)
+{
+    MskFailure failure = entry != NULL ? entry->failure : MSK_FAILURE_HOST;
+
+    if (failure <= MSK_FAILURE_STORAGE) {
+        return failure == MSK_FAILURE_STORAGE ? MSK_TROUBLE_STORAGE : MSK_TROUBLE_NONE;
+    }
+    if (entry != NULL && (entry->is_of_service || entry->is_planned)) {
+        return entry->is_planned ? MSK_TROUBLE_PLANNED : MSK_TROUBLE_SERVICE;
+    }
+    MskHostTrouble present =
+        host->is_current && entry == host->entry ? present_trouble(host) : MSK_TROUBLE_NONE;
+
+    if (present != MSK_TROUBLE_NONE || was_only_away(entry)) {
+        return present != MSK_TROUBLE_NONE ? present : MSK_TROUBLE_SILENT;
+    }
+    return failure == MSK_FAILURE_REBOOT ||
                    (entry != NULL && entry->host_state == MSK_ENTRY_HOST_ALIVE)
-               ? "shut down or rebooted"
-               : "failed";
+               ? MSK_TROUBLE_REBOOT
+               : MSK_TROUBLE_FAILED;
 }
 
 static const char *
@@ -66,6 +125,16 @@ tell_missing(const MskIncidentHost *self)
     if (record->state == MSK_HOST_DOWN || msk_host_record_awaits_boot(record)) {
         return record->wish.maintenance ? "was evacuated, and is on maintenance."
                                         : "was evacuated, and is not up again yet.";
+    }
+    if (msk_waits_at(record, MSK_WAIT_STARTUP)) {
+        return self->power == MSK_SAID_OFF ? "has not come back with the other hosts, and is off."
+               : self->power == MSK_SAID_ON
+                   ? "has power, but has not come back with the other hosts."
+                   : "has not come back with the other hosts.";
+    }
+    if (is_heard_after_report(self)) {
+        return "was reported as failed, but has been heard since, so its instances are probably "
+               "working.";
     }
     if (self->power == MSK_SAID_OFF) {
         return "is off.";
@@ -101,6 +170,9 @@ tell_present(const MskIncidentHost *self)
     if (record->power.victim != NULL) {
         return "may still be running: its fence device seems to have switched off another host.";
     }
+    if (self->is_shut_down && record->wish.maintenance) {
+        return "was shut down for maintenance, and has not booted yet.";
+    }
     if (!msk_host_is_alive(record)) {
         return tell_missing(self);
     }
@@ -113,7 +185,7 @@ tell_present(const MskIncidentHost *self)
     if (msk_host_record_shown_state(record) != MSK_HOST_IN_SERVICE) {
         return "is up again, but not in service yet.";
     }
-    if (was_only_away(self)) {
+    if (was_only_away(self->entry)) {
         return "answers again, and nothing was evacuated.";
     }
     return self->state > MSK_RECOVERING ? "is in service again." : NULL;
@@ -124,74 +196,96 @@ msk_incident_host_text(const MskIncidentHost *self)
 {
     g_autofree char *name = msk_printable(self->name);
     const char *present = self->is_current ? tell_present(self) : NULL;
+    MskHostTrouble trouble = msk_incident_trouble(self, self->entry);
 
-    if (self->failure <= MSK_FAILURE_HANG) {
+    if (trouble == MSK_TROUBLE_NONE) {
         return g_strdup_printf("%s %s on %s.",
                                self->instances->len > 1 ? "Instances" : "An instance",
                                self->failure == MSK_FAILURE_HANG ? "hung" : "crashed", name);
     }
     return present != NULL ? g_strconcat(name, " ", present, NULL)
-                           : g_strconcat(name, " ", tell_failure(self), ".", NULL);
+                           : g_strconcat(name, " ", troubles[trouble].of_one, ".", NULL);
 }
 
 /* ---- the title --------------------------------------------------------------------------- */
 
+/* Hosts that have fared differently are counted apart.
+ * @failures: (element-type MskIncidentFailure) Returns: whether any is of a host. */
 static bool
-may_be_running(const char *verb)
+append_hosts(GString *title, const GArray *failures)
 {
-    return g_str_equal(verb, ISOLATED) || g_str_equal(verb, UNANSWERING);
-}
+    unsigned n[MSK_TROUBLE_NONE + 1] = {0};
+    const char *names[MSK_TROUBLE_NONE + 1] = {0};
+    size_t start = title->len;
 
-/* Returns: (static) what is true of both hosts. */
-static const char *
-join_verbs(const char *first, const char *second)
-{
-    return g_str_equal(first, second)                        ? first
-           : may_be_running(first) && may_be_running(second) ? UNANSWERING
-                                                             : "failed";
-}
+    for (unsigned i = 0; i < failures->len; i++) {
+        const MskIncidentFailure *one = &g_array_index(failures, MskIncidentFailure, i);
+        MskHostTrouble trouble = msk_incident_trouble(one->host, one->entry);
 
-static void
-append_cause(GString *title, const MskIncidentView *self)
-{
-    const MskIncidentHost *first = NULL;
-    const char *verb = NULL;
-    unsigned n_hosts = 0;
+        n[trouble]++;
+        names[trouble] = one->host->name;
+    }
+    if (n[MSK_TROUBLE_SILENT] > 0) {
+        n[MSK_TROUBLE_SILENT] += n[MSK_TROUBLE_ISOLATED];
+        n[MSK_TROUBLE_ISOLATED] = 0;
+    }
+    for (size_t i = 0; i < G_N_ELEMENTS(troubles); i++) {
+        const char *comma = title->len > start ? ", " : "";
 
-    for (unsigned i = 0; i < self->hosts->len; i++) {
-        const MskIncidentHost *host = g_ptr_array_index(self->hosts, i);
-
-        if (host->failure > MSK_FAILURE_HANG) {
-            first = n_hosts++ == 0 ? host : first;
-            verb = verb == NULL ? tell_failure(host) : join_verbs(verb, tell_failure(host));
+        if (n[i] == 1) {
+            g_string_append_printf(title, "%s%s %s", comma, names[i], troubles[i].of_one);
+        } else if (n[i] > 1) {
+            g_string_append_printf(title, "%s%u hosts %s", comma, n[i], troubles[i].of_several);
         }
     }
-    if (n_hosts > 1) {
-        g_string_append_printf(title, "%u hosts %s", n_hosts,
-                               g_str_equal(verb, ISOLATED) ? "are isolated" : verb);
-    } else if (first != NULL) {
-        g_string_append_printf(title, "%s %s", first->name, verb);
-    } else if (self->instances->len == 1) {
-        const MskIncidentHost *host = g_ptr_array_index(self->hosts, 0);
-        g_autofree char *name =
-            msk_name_for_summary(msk_incident_instance_name(self->instances->pdata[0]));
+    return title->len > start;
+}
 
-        g_string_append_printf(title, "%s %s on %s", name,
-                               host->failure == MSK_FAILURE_HANG ? "hung" : "crashed", host->name);
-    } else {
-        g_string_append_printf(title, "%u instances failed", self->instances->len);
+/* Returns: (nullable) */
+static const MskIncidentInstance *
+find_instance(const MskIncidentView *self, const MskHistoryEntry *entry)
+{
+    for (unsigned i = 0; entry->outages->len > 0 && i < self->instances->len; i++) {
+        const MskIncidentInstance *one = g_ptr_array_index(self->instances, i);
+
+        if (g_str_equal(one->uuid, ((const MskOutage *) entry->outages->pdata[0])->uuid)) {
+            return one;
+        }
     }
+    return NULL;
+}
+
+/* @first: the failure of one of them. */
+static void
+append_instances(GString *title, const MskIncidentView *self, const MskIncidentFailure *first,
+                 unsigned n)
+{
+    const MskIncidentInstance *one = n == 1 ? find_instance(self, first->entry) : NULL;
+
+    if (one == NULL) {
+        g_string_append_printf(title, "%u instance%s failed", n, plural(n));
+        return;
+    }
+    g_autofree char *name = msk_name_for_summary(msk_incident_instance_name(one));
+
+    g_string_append_printf(title, "%s %s on %s", name,
+                           first->entry->failure == MSK_FAILURE_HANG ? "hung" : "crashed",
+                           first->host->name);
 }
 
 static void
 append_counts(GString *title, const MskIncidentCounts *counts)
 {
-    bool have_power = counts->hosts_with_power == counts->hosts_not_counted;
+    const char *of_uncounted = counts->hosts_with_power == counts->hosts_not_counted ? "unreachable"
+                               : counts->hosts_in_doubt > 0 ? "down or unreachable"
+                                                            : "down";
     const struct {
         unsigned n;
         const char *words;
     } parts[] = {
-        {counts->n[MSK_AFFECTED_DOWN] + counts->n[MSK_AFFECTED_UNDECIDED], "down"},
+        {counts->n[MSK_AFFECTED_DOWN] + counts->n[MSK_AFFECTED_UNDECIDED] - counts->in_doubt,
+         "down"},
+        {counts->in_doubt, "down or unreachable"},
         {counts->n[MSK_AFFECTED_UNREACHABLE], "unreachable"},
         {counts->n[MSK_AFFECTED_LEFT_DOWN], "left down"},
         {counts->n[MSK_AFFECTED_UNKNOWN], "not seen running"},
@@ -222,15 +316,13 @@ append_counts(GString *title, const MskIncidentCounts *counts)
                            !is_first                ? "more"
                            : counts->estimated == 1 ? "instance"
                                                     : "instances",
-                           have_power ? "unreachable" : "down");
+                           of_uncounted);
 }
 
-char *
-msk_incident_title(const MskIncidentView *self)
+/* Returns: (transfer full) */
+static char *
+finish_title(GString *title, const MskIncidentView *self)
 {
-    g_autoptr(GString) title = g_string_new(NULL);
-
-    append_cause(title, self);
     g_string_append(title, ": ");
     append_counts(title, &self->counts);
     g_string_append(title, self->state == MSK_NEEDS_OPERATOR ? ", needs you"
@@ -239,10 +331,51 @@ msk_incident_title(const MskIncidentView *self)
     return msk_printable(title->str);
 }
 
+char *
+msk_incident_title(const MskIncidentView *self)
+{
+    g_autoptr(GArray) failures = g_array_new(FALSE, FALSE, sizeof(MskIncidentFailure));
+    g_autoptr(GString) title = g_string_new(NULL);
+
+    for (unsigned i = 0; i < self->hosts->len; i++) {
+        const MskIncidentHost *host = g_ptr_array_index(self->hosts, i);
+
+        g_array_append_vals(failures, &(MskIncidentFailure){host, host->entry}, 1);
+    }
+    if (!append_hosts(title, failures)) {
+        append_instances(title, self, &g_array_index(failures, MskIncidentFailure, 0),
+                         self->instances->len);
+    }
+    return finish_title(title, self);
+}
+
+char *
+msk_incident_news_title(const MskIncidentView *self, const GArray *failures, bool have_ended)
+{
+    const MskIncidentFailure *first = &g_array_index(failures, MskIncidentFailure, 0);
+    g_autoptr(GString) title = g_string_new(NULL);
+
+    if (!append_hosts(title, failures)) {
+        append_instances(title, self, first, failures->len);
+    } else if (have_ended && failures->len == 1) {
+        g_string_printf(title, "The recovery of %s has ended", first->host->name);
+    } else if (have_ended) {
+        g_string_printf(title, "%u recoveries have ended", failures->len);
+    }
+    return finish_title(g_string_append(title, ". Whole incident"), self);
+}
+
 /* ---- the sentences ----------------------------------------------------------------------- */
 
 /* Groups of instances beside those of MskAffectedState. */
-enum { WITHOUT_ROOM = MSK_N_AFFECTED_STATES, NOT_EVACUATED, IN_DOUBT, WILL_LOSE, HAVE_LOST };
+enum {
+    WITHOUT_ROOM = MSK_N_AFFECTED_STATES,
+    MAY_RUN,
+    NOT_EVACUATED,
+    IN_DOUBT,
+    WILL_LOSE,
+    HAVE_LOST
+};
 
 static bool
 belongs_to(const MskIncidentInstance *one, int group)
@@ -250,6 +383,8 @@ belongs_to(const MskIncidentInstance *one, int group)
     switch (group) {
     case WITHOUT_ROOM:
         return one->lacks_room;
+    case MAY_RUN:
+        return one->is_in_doubt;
     case NOT_EVACUATED:
         return one->will_stay && !one->lacks_room;
     case IN_DOUBT:
@@ -259,7 +394,7 @@ belongs_to(const MskIncidentInstance *one, int group)
     case HAVE_LOST:
         return one->disk == MSK_DATA_LOST;
     default:
-        return (int) one->state == group;
+        return (int) one->state == group && !one->is_in_doubt;
     }
 }
 
@@ -269,6 +404,8 @@ static const struct {
     const char *of_several;
 } groups[] = {
     {MSK_AFFECTED_DOWN, "is down", "are down"},
+    {MAY_RUN, "is down or unreachable, as nothing says whether its host has power",
+     "are down or unreachable, as nothing says whether their hosts have power"},
     {MSK_AFFECTED_UNREACHABLE, "is unreachable, and may still be running",
      "are unreachable, and may still be running"},
     {MSK_AFFECTED_UNDECIDED, "is off, and the engine cannot tell whether it should run",

@@ -19,6 +19,12 @@ static const char *const affected_names[MSK_N_AFFECTED_STATES] = {
     [MSK_AFFECTED_NOT_NEEDED] = "not_needed",
 };
 
+const char *
+msk_affected_state_name(MskAffectedState state)
+{
+    return affected_names[state];
+}
+
 static json_t *
 describe_each(const GPtrArray *items, json_t *(*describe)(const void *item))
 {

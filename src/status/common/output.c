@@ -164,27 +164,6 @@ msk_moment_at(const json_t *object, const char *key)
 /* ---- times ------------------------------------------------------------------------------- */
 
 char *
-msk_duration_text(int64_t duration_us)
-{
-    int64_t seconds = MAX(duration_us, 0) / G_USEC_PER_SEC;
-
-    if (duration_us < G_USEC_PER_SEC / 10) {
-        return g_strdup("< 0.1 s");
-    }
-    if (seconds < 3 && duration_us % G_USEC_PER_SEC != 0) {
-        return g_strdup_printf("%.1f s", (double) duration_us / G_USEC_PER_SEC);
-    }
-    if (seconds < 60) {
-        return g_strdup_printf("%d s", (int) seconds);
-    }
-    if (seconds < 3600) {
-        return g_strdup_printf("%d min %d s", (int) (seconds / 60), (int) (seconds % 60));
-    }
-    return g_strdup_printf("%" G_GINT64_FORMAT " h %d min", seconds / 3600,
-                           (int) (seconds % 3600 / 60));
-}
-
-char *
 msk_moment_text(int64_t time_us, const char *format)
 {
     g_autoptr(GDateTime) utc = g_date_time_new_from_unix_utc(time_us / G_USEC_PER_SEC);

@@ -3,6 +3,7 @@
 
 /* output: what the commands of masakari-status share to print tables, JSON and times. */
 
+#include "base/datetime.h"
 #include "base/text.h"
 #include "operate/views/down_now.h"
 #include "operate/views/view.h"
@@ -53,8 +54,6 @@ bool msk_append_counts(GString *out, const char *label, json_t *counts);
 /** msk_append_faults: one detail for each. @faults: as of msk_faults_json(). */
 void msk_append_faults(GString *out, const json_t *faults);
 
-/** msk_duration_text: Returns: (transfer full) "0.4 s", "12 s", "3 min 5 s", "2 h 10 min". */
-char *msk_duration_text(int64_t duration_us);
 /** msk_moment_text: @format: of g_date_time_format(). Returns: (transfer full) in this machine's
  *  time zone. */
 char *msk_moment_text(int64_t time_us, const char *format);

@@ -123,6 +123,9 @@ write_outage(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *
         event = msk_event_new(MSK_EVENT_INSTANCE_DOWN,
                               MSK_DETAILS("cause", is_unexplained ? "its QEMU process has ended"
                                                                   : msk_failure_text(failure)));
+        if (change->back_by.wall_us != 0) {
+            msk_event_set_time(event, "back_by_us", change->back_by.wall_us);
+        }
     } else if (end->result != MSK_OUTAGE_UNSAID) {
         event = msk_event_new(ends[end->result], MSK_DETAILS("reason", end->reason));
         event->at_us = end->at.wall_us;

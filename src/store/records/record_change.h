@@ -61,6 +61,7 @@ typedef struct {
     const MskWork *work;          /* (nullable) one of @open_work, which has changed or was added */
     const MskWorkStep *done_step; /* (nullable) of @work: it has just been carried out */
     MskOutageEnd outage_end; /* of the instance; the beginning of an outage is noticed by itself */
+    MskWallTime back_by;     /* of a host that announces its shutdown; it goes into that event */
     /* With a payload: an attempt begins, for the instance if there is one. Its receipt is that of
      * the last attempt if that has failed, and otherwise a new one. */
     MskReceipt receipt;
