@@ -110,7 +110,7 @@ try_query(MskNovaLink *nova, const Query *query, GPtrArray *findings)
     MskComputeCall call = {0};
     bool is_answered = query->service == NOVA
                            ? msk_nova_link_send(nova, &call, &request, &answer, &error)
-                           : msk_nova_link_ask_placement(nova, query->path, 0, &answer, &error);
+                           : msk_nova_link_ask_placement(nova, query->path, 0, 0, &answer, &error);
 
     if (is_answered) {
         return query->is_withheld != NULL && query->is_withheld(&answer) ? REFUSED : ALLOWED;

@@ -125,6 +125,7 @@ msk_aggregate_free(MskAggregate *self)
     g_free(self->name);
     g_free(self->zone);
     g_ptr_array_unref(self->hosts);
+    g_clear_pointer(&self->metadata, g_hash_table_unref);
     g_free(self);
 }
 

@@ -122,8 +122,9 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskServerAction, msk_server_action_free)
 typedef struct {
     int64_t id;
     char *name;
-    char *zone;       /* (nullable) the availability zone that it defines */
-    GPtrArray *hosts; /* char * */
+    char *zone;           /* (nullable) the availability zone that it defines */
+    GPtrArray *hosts;     /* char * */
+    GHashTable *metadata; /* (nullable) char * to char * */
 } MskAggregate;
 
 void msk_aggregate_free(MskAggregate *self);
@@ -161,6 +162,12 @@ typedef enum {
 typedef struct {
     int64_t of[MSK_N_AMOUNTS];
 } MskAmounts;
+
+typedef enum {
+    MSK_TRAIT_ABSENT,
+    MSK_TRAIT_ON_DEVICE, /* only on a provider below the host's own, such as a GPU */
+    MSK_TRAIT_ON_HOST,
+} MskTraitPlace;
 
 /* A compute host as Placement has it. */
 typedef struct {

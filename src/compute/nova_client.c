@@ -271,13 +271,14 @@ msk_compute_reset_state(MskCompute *self, MskComputeCall *call, const char *uuid
 }
 
 GPtrArray *
-msk_compute_list_aggregates(MskCompute *self, MskComputeCall *call, GError **error)
+msk_compute_list_aggregates(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
+                            GError **error)
 {
     MskDriverCall work = {0};
     GPtrArray *result = NULL;
 
     if (msk_driver_call_begin(&work, self, call, "list_aggregates")) {
-        result = client_of(self)->list_aggregates(self, work.call, &work.reason);
+        result = client_of(self)->list_aggregates(self, work.call, timeout_us, &work.reason);
     }
     return msk_driver_call_end(&work, result != NULL, error) ? result : NULL;
 }
@@ -320,6 +321,19 @@ msk_compute_read_room(MskCompute *self, MskComputeCall *call, MskHypervisor *hyp
         msk_driver_call_begin_within(&work, &self->placement, call, "read_room") &&
             client_of(self)->read_room(self, work.call, hypervisor, timeout_us, &work.reason),
         error);
+}
+
+GHashTable *
+msk_compute_find_trait(MskCompute *self, MskComputeCall *call, const char *trait,
+                       int64_t timeout_us, GError **error)
+{
+    MskDriverCall work = {0};
+    GHashTable *result = NULL;
+
+    if (msk_driver_call_begin_within(&work, &self->placement, call, "find_trait")) {
+        result = client_of(self)->find_trait(self, work.call, trait, timeout_us, &work.reason);
+    }
+    return msk_driver_call_end(&work, result != NULL, error) ? result : NULL;
 }
 
 GPtrArray *

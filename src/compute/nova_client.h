@@ -58,13 +58,16 @@ typedef struct MskNovaClient {
                        GError **error);
     bool (*reset_state)(MskCompute *self, MskComputeCall *call, const char *uuid,
                         MskVmState vm_state, GError **error);
-    GPtrArray *(*list_aggregates)(MskCompute *self, MskComputeCall *call, GError **error);
+    GPtrArray *(*list_aggregates)(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
+                                  GError **error);
     GPtrArray *(*list_server_groups)(MskCompute *self, MskComputeCall *call,
                                      const char *const *uuids, int64_t timeout_us, GError **error);
     GPtrArray *(*list_hypervisors)(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
                                    GError **error);
     bool (*read_room)(MskCompute *self, MskComputeCall *call, MskHypervisor *hypervisor,
                       int64_t timeout_us, GError **error);
+    GHashTable *(*find_trait)(MskCompute *self, MskComputeCall *call, const char *trait,
+                              int64_t timeout_us, GError **error);
     GPtrArray *(*list_allocated)(MskCompute *self, MskComputeCall *call, const char *uuid,
                                  GError **error);
     bool (*set_aggregate_host)(MskCompute *self, MskComputeCall *call, int64_t aggregate_id,
@@ -75,6 +78,9 @@ typedef struct MskNovaClient {
 
 /* A server's fault has these words of QEMU if another process has locked one of its disks. */
 #define MSK_QEMU_LOCK_ERROR "\"write\" lock"
+
+/* And these if the scheduler has refused every host, or the one that a request has named. */
+#define MSK_NO_VALID_HOST "No valid host"
 
 /* Without this rule, Nova leaves the extra specs out of a server's flavor. */
 #define MSK_EXTRA_SPECS_RULE "os_compute_api:servers:show:flavor-extra-specs"
@@ -231,10 +237,11 @@ bool msk_compute_set_locked(MskCompute *self, MskComputeCall *call, const char *
 bool msk_compute_reset_state(MskCompute *self, MskComputeCall *call, const char *uuid,
                              MskVmState vm_state, GError **error);
 
-/** msk_compute_list_aggregates: Returns: (transfer full) (element-type MskAggregate) */
-GPtrArray *msk_compute_list_aggregates(MskCompute *self, MskComputeCall *call, GError **error);
+/* For the next five, @timeout_us is 0 or a shorter limit for each request than the usual one. */
 
-/* For the next three, @timeout_us is 0 or a shorter limit for each request than the usual one. */
+/** msk_compute_list_aggregates: Returns: (transfer full) (element-type MskAggregate) */
+GPtrArray *msk_compute_list_aggregates(MskCompute *self, MskComputeCall *call, int64_t timeout_us,
+                                       GError **error);
 
 /** msk_compute_list_server_groups: @uuids: of servers, ended by NULL. Returns: (transfer full)
  *  (element-type MskServerGroup) their groups, and perhaps others. */
@@ -250,6 +257,12 @@ GPtrArray *msk_compute_list_hypervisors(MskCompute *self, MskComputeCall *call, 
 /** msk_compute_read_room: asks Placement what @hypervisor has left, and what its servers take. */
 bool msk_compute_read_room(MskCompute *self, MskComputeCall *call, MskHypervisor *hypervisor,
                            int64_t timeout_us, GError **error);
+
+/** msk_compute_find_trait: asks Placement which hosts have @trait, with one request.
+ *  @error: %MSK_ERROR_INVALID if Placement does not know the trait.
+ *  Returns: (transfer full) the id of each such hypervisor to its MskTraitPlace. */
+GHashTable *msk_compute_find_trait(MskCompute *self, MskComputeCall *call, const char *trait,
+                                   int64_t timeout_us, GError **error);
 
 /** msk_compute_list_allocated: asks Placement where it holds memory for a server.
  *  Returns: (transfer full) (element-type char *) the ids of these hypervisors. */

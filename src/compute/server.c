@@ -29,6 +29,8 @@ msk_server_free(MskServer *self)
     g_free(self->launched_at);
     g_free(self->project);
     g_free(self->flavor);
+    g_strfreev(self->aggregate_specs);
+    g_strfreev(self->traits);
     g_strfreev(self->volumes);
     g_free(self->pinned_zone);
     g_hash_table_unref(self->metadata);
@@ -128,6 +130,8 @@ msk_server_copy(const MskServer *self)
     copy->launched_at = g_strdup(self->launched_at);
     copy->project = g_strdup(self->project);
     copy->flavor = g_strdup(self->flavor);
+    copy->aggregate_specs = g_strdupv(self->aggregate_specs);
+    copy->traits = g_strdupv(self->traits);
     copy->volumes = g_strdupv(self->volumes);
     copy->pinned_zone = g_strdup(self->pinned_zone);
     copy->metadata = metadata;

@@ -53,7 +53,7 @@ typedef struct {
     bool accelerator;      /* of Cyborg */
     bool encrypted_memory; /* AMD SEV */
     bool numa;             /* also pinned CPUs and huge pages */
-    bool filters;          /* traits, aggregates, capabilities or custom resources */
+    bool filters;          /* capabilities, custom resources, or the traits of a request group */
 } MskServerDemands;
 
 typedef struct {
@@ -84,6 +84,10 @@ typedef struct {
     char *project;           /* (nullable) its id */
     char *flavor;            /* (nullable) its name */
     MskServerDemands demands;
+    /* (nullable) The extra specs that aggregates could match: those in MSK_AGGREGATE_SCOPE, and
+     * those without a scope. Each key is followed by its value. */
+    char **aggregate_specs;
+    char **traits; /* (nullable) of its flavor and image: "NAME" is required, "!NAME" forbidden */
     bool hides_extra_specs; /* Nova's policy does, so @demands has only those of the image */
     char **volumes;         /* (nullable) the ids of those that are attached; never empty */
     bool may_lack_key;      /* of an encrypted volume, on another host; see survey_volumes.h */
@@ -97,6 +101,8 @@ typedef struct {
 
 /* Nova's validators and scheduler filters pass over a scope that they do not know. */
 #define MSK_FLAVOR_SCOPE "masakari:"
+
+#define MSK_AGGREGATE_SCOPE "aggregate_instance_extra_specs:"
 
 /* A server as the host has it defined, where no cloud knows of it. */
 typedef struct {

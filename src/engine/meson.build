@@ -33,8 +33,8 @@ engine = static_library('engine',
   'nova/nova_instance.c', 'nova/nova_move.c', 'nova/nova_survey.c', 'nova/nova_work.c',
   'nova/unreported_ends.c', 'nova/nova_facts.c', 'nova/nova_record.c', 'nova/survey_queries.c',
   'nova/process_recovery.c', 'nova/refusals.c', 'nova/server_poller.c', 'nova/survey_groups.c',
-  'nova/survey_volumes.c',
   'nova/survey_instances.c', 'plan/forecast.c', 'plan/instance_rules.c', 'plan/near_misses.c', 'plan/planner.c',
+  'nova/survey_volumes.c', 'nova/survey_eligibility.c', 'plan/eligibility.c',
   'core/instance_notice.c', 'core/should_run.c', 'host/holds.c', 'plan/open_findings.c',
   'host/readiness.c',
   'core/down_count.c', 'libvirt/unreported_crash.c', 'plan/gauges.c', 'plan/lapses.c',
@@ -60,7 +60,7 @@ foreach name : [
     'instance/next_step', 'instance/restart_decision',
     'libvirt/guest_facts', 'libvirt/host_boot', 'loop/engine_lock', 'move/pace',
     'nova/evacuation_step', 'nova/heartbeats', 'nova/instance_actions', 'nova/nova_facts',
-    'nova/beat_run',
+    'nova/beat_run', 'plan/eligibility',
     'nova/refusals', 'planned/migration_watch', 'planned/step_method',
     'plan/instance_rules', 'plan/planner', 'settings/engine_settings', 'settings/recovery_flow']
   place = name.split('/')

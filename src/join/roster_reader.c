@@ -157,7 +157,7 @@ msk_roster_read_nova(MskRosterReader *self, MskRoster *roster, bool with_aggrega
         return false;
     }
     if (with_aggregates || needs_aggregates(roster)) {
-        roster->aggregates = msk_compute_list_aggregates(self->compute, NULL, error);
+        roster->aggregates = msk_compute_list_aggregates(self->compute, NULL, 0, error);
         if (roster->aggregates == NULL) {
             return false;
         }

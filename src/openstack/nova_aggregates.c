@@ -7,12 +7,16 @@
 #include "openstack/nova_requests.h"
 
 GPtrArray *
-msk_nova_api_list_aggregates(MskCompute *compute, MskComputeCall *call, GError **error)
+msk_nova_api_list_aggregates(MskCompute *compute, MskComputeCall *call, int64_t timeout_us,
+                             GError **error)
 {
+    const MskNovaRequest request = {.what = "list the aggregates",
+                                    .method = "GET",
+                                    .path = "/os-aggregates",
+                                    .timeout_us = timeout_us};
     g_auto(MskHttpAnswer) answer = {0};
 
-    return msk_nova_api_get(compute, call, "list the aggregates", "/os-aggregates", 0, &answer,
-                            error)
+    return msk_nova_link_send(msk_nova_link_of(compute), call, &request, &answer, error)
                ? msk_nova_parse_aggregates(answer.body, answer.body_length, error)
                : NULL;
 }
@@ -24,7 +28,7 @@ why_not_added(MskCompute *compute, const MskComputeCall *call, int64_t aggregate
               const char *host)
 {
     MskComputeCall listing = {.request_id = call->request_id};
-    g_autoptr(GPtrArray) all = msk_nova_api_list_aggregates(compute, &listing, NULL);
+    g_autoptr(GPtrArray) all = msk_nova_api_list_aggregates(compute, &listing, 0, NULL);
 
     if (all == NULL) {
         return MSK_ERROR_UNAVAILABLE;

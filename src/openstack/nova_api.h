@@ -80,7 +80,8 @@ GPtrArray *msk_nova_api_list_server_groups(MskCompute *compute, MskComputeCall *
                                            GError **error);
 
 /* nova_aggregates.c */
-GPtrArray *msk_nova_api_list_aggregates(MskCompute *compute, MskComputeCall *call, GError **error);
+GPtrArray *msk_nova_api_list_aggregates(MskCompute *compute, MskComputeCall *call,
+                                        int64_t timeout_us, GError **error);
 bool msk_nova_api_set_aggregate_host(MskCompute *compute, MskComputeCall *call,
                                      int64_t aggregate_id, const char *host, bool member,
                                      GError **error);
@@ -90,5 +91,7 @@ GPtrArray *msk_nova_api_list_hypervisors(MskCompute *compute, MskComputeCall *ca
                                          int64_t timeout_us, GError **error);
 bool msk_nova_api_read_room(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call,
                             MskHypervisor *hypervisor, int64_t timeout_us, GError **error);
+GHashTable *msk_nova_api_find_trait(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call,
+                                    const char *trait, int64_t timeout_us, GError **error);
 GPtrArray *msk_nova_api_list_allocated(MskCompute *compute, G_GNUC_UNUSED MskComputeCall *call,
                                        const char *uuid, GError **error);

@@ -40,6 +40,7 @@ msk_nova_compute_new_on(MskNovaLink *link)
         .list_server_groups = msk_nova_api_list_server_groups,
         .list_hypervisors = msk_nova_api_list_hypervisors,
         .read_room = msk_nova_api_read_room,
+        .find_trait = msk_nova_api_find_trait,
         .list_allocated = msk_nova_api_list_allocated,
         .set_aggregate_host = msk_nova_api_set_aggregate_host,
         .list_encrypted_volumes = msk_cinder_list_encrypted,

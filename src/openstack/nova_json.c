@@ -160,6 +160,64 @@ hardware_of(const Json *extra_specs, const Json *image_properties, const char *n
     return value != NULL ? value : text_of(image_properties, key);
 }
 
+/* An image's properties are its owner's text, so only what Placement allows as a name counts.
+ * Returns: (nullable) the NAME in "trait:NAME". */
+static const char *
+trait_of(const char *key)
+{
+    const char *name = g_str_has_prefix(key, "trait:") ? key + strlen("trait:") : "";
+
+    return *name != '\0' && name[strspn(name, G_CSET_A_2_Z G_CSET_DIGITS "_")] == '\0' ? name
+                                                                                       : NULL;
+}
+
+/* @list: (inout) (nullable) ended by NULL. @word: (transfer full) */
+static void
+append_word(char ***list, char *word)
+{
+    unsigned n = *list != NULL ? g_strv_length(*list) : 0;
+
+    *list = g_renew(char *, *list, n + 2);
+    (*list)[n] = word;
+    (*list)[n + 1] = NULL;
+}
+
+/* Nova ignores any other value, and the traits that an image forbids. */
+static void
+add_traits(MskServer *self, Json *properties, bool can_forbid)
+{
+    const char *key = NULL;
+    Json *value = NULL;
+
+    json_object_foreach(properties, key, value)
+    {
+        const char *name = trait_of(key);
+
+        if (name != NULL && g_strcmp0(json_string_value(value), "required") == 0) {
+            append_word(&self->traits, g_strdup(name));
+        } else if (name != NULL && can_forbid &&
+                   g_strcmp0(json_string_value(value), "forbidden") == 0) {
+            append_word(&self->traits, g_strconcat("!", name, NULL));
+        }
+    }
+}
+
+static void
+add_aggregate_specs(MskServer *self, Json *extra_specs)
+{
+    const char *key = NULL;
+    Json *value = NULL;
+
+    json_object_foreach(extra_specs, key, value)
+    {
+        if (json_is_string(value) &&
+            (strchr(key, ':') == NULL || g_str_has_prefix(key, MSK_AGGREGATE_SCOPE))) {
+            append_word(&self->aggregate_specs, g_strdup(key));
+            append_word(&self->aggregate_specs, g_strdup(json_string_value(value)));
+        }
+    }
+}
+
 /* Source: Nova's "Extra Specs" reference, and Glance's "Useful image properties".
  * @image: (nullable) its properties. Nova shows none for a server that boots from a volume. */
 static MskServerDemands
@@ -168,8 +226,7 @@ demands_of(Json *extra_specs, Json *image)
     static const char *const passthrough[] = {"pci_passthrough:alias", "accel:device_profile",
                                               "resources:VGPU", NULL};
     static const char *const numa[] = {"hw:numa_", "hw:cpu_dedicated_mask", "resources:PCPU", NULL};
-    static const char *const filters[] = {"trait", "resources",
-                                          "capabilities:", "aggregate_instance_extra_specs:", NULL};
+    static const char *const filters[] = {"resources", "capabilities:", NULL};
     const char *cpu_policy = hardware_of(extra_specs, image, "cpu_policy");
     const char *page_size = hardware_of(extra_specs, image, "mem_page_size");
     const char *security = hardware_of(extra_specs, image, "tpm_secret_security");
@@ -188,12 +245,12 @@ demands_of(Json *extra_specs, Json *image)
     {
         demands.passthrough = demands.passthrough || has_any_prefix(key, passthrough);
         demands.numa = demands.numa || has_any_prefix(key, numa);
-        demands.filters = demands.filters || has_any_prefix(key, filters);
+        demands.filters = demands.filters || has_any_prefix(key, filters) ||
+                          (g_str_has_prefix(key, "trait") && trait_of(key) == NULL);
     }
     json_object_foreach(image, key, value)
     {
         demands.numa = demands.numa || g_str_has_prefix(key, "hw_numa_");
-        demands.filters = demands.filters || g_str_has_prefix(key, "trait:");
     }
     return demands;
 }
@@ -243,6 +300,8 @@ server_from(const Json *object)
 {
     const char *uuid = text_of(object, "id");
     const Json *flavor = json_object_get(object, "flavor");
+    Json *extra_specs = json_object_get(flavor, "extra_specs");
+    Json *image_properties = json_object_get(json_object_get(object, "image"), "properties");
     MskServer *self = NULL;
 
     if (uuid == NULL) {
@@ -268,15 +327,16 @@ server_from(const Json *object)
     self->has_ephemeral_disk = count_of(flavor, "ephemeral") > 0;
     self->project = g_strdup(text_of(object, "tenant_id"));
     self->flavor = g_strdup(text_of(flavor, "original_name"));
-    self->demands = demands_of(json_object_get(flavor, "extra_specs"),
-                               json_object_get(json_object_get(object, "image"), "properties"));
-    self->hides_extra_specs =
-        self->flavor != NULL && json_object_get(flavor, "extra_specs") == NULL;
+    self->demands = demands_of(extra_specs, image_properties);
+    add_aggregate_specs(self, extra_specs);
+    add_traits(self, extra_specs, true);
+    add_traits(self, image_properties, false);
+    self->hides_extra_specs = self->flavor != NULL && extra_specs == NULL;
     self->volumes = volumes_from(json_object_get(object, "os-extended-volumes:volumes_attached"));
     self->is_pin_known = json_object_get(object, "pinned_availability_zone") != NULL;
     self->pinned_zone = g_strdup(text_of(object, "pinned_availability_zone"));
     add_metadata(self->metadata, json_object_get(object, "metadata"));
-    self->flavor_metadata = flavor_metadata_from(json_object_get(flavor, "extra_specs"));
+    self->flavor_metadata = flavor_metadata_from(extra_specs);
     return self;
 }
 
@@ -644,6 +704,8 @@ msk_nova_parse_aggregates(const char *body, size_t length, GError **error)
         self->id = json_integer_value(json_object_get(object, "id"));
         self->name = g_strdup(text_of(object, "name"));
         self->zone = g_strdup(text_of(object, "availability_zone"));
+        self->metadata = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+        add_metadata(self->metadata, json_object_get(object, "metadata"));
         for (size_t j = 0; j < json_array_size(hosts); j++) {
             const char *host = json_string_value(json_array_get(hosts, j));
 
@@ -831,6 +893,33 @@ msk_nova_parse_providers(const char *body, size_t length, GError **error)
         }
     }
     return ids;
+}
+
+GHashTable *
+msk_nova_parse_trait_carriers(const char *body, size_t length, GError **error)
+{
+    g_autoptr(Json) root = load(body, length, "resource_providers", JSON_ARRAY, error);
+    g_autoptr(GHashTable) carriers = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+    const Json *providers = json_object_get(root, "resource_providers");
+
+    if (root == NULL) {
+        return NULL;
+    }
+    for (size_t i = 0; i < json_array_size(providers); i++) {
+        const char *id = text_of(json_array_get(providers, i), "uuid");
+        const char *host_id = text_of(json_array_get(providers, i), "root_provider_uuid");
+
+        if (id == NULL || host_id == NULL) {
+            set_not_novas(error, "a resource provider has no uuid or root");
+            return NULL;
+        }
+        if (g_str_equal(id, host_id)) {
+            g_hash_table_insert(carriers, g_strdup(id), GUINT_TO_POINTER(MSK_TRAIT_ON_HOST));
+        } else if (!g_hash_table_contains(carriers, host_id)) {
+            g_hash_table_insert(carriers, g_strdup(host_id), GUINT_TO_POINTER(MSK_TRAIT_ON_DEVICE));
+        }
+    }
+    return g_steal_pointer(&carriers);
 }
 
 char *

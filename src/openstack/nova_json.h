@@ -94,6 +94,10 @@ bool msk_nova_parse_allocations(const char *body, size_t length, MskHypervisor *
  *  Returns: (transfer full) (element-type char *) those that give it memory: its hypervisors. */
 GPtrArray *msk_nova_parse_providers(const char *body, size_t length, GError **error);
 
+/** msk_nova_parse_trait_carriers: @body: {"resource_providers": [...]}, those that have a trait.
+ *  Returns: (transfer full) as msk_compute_find_trait(). */
+GHashTable *msk_nova_parse_trait_carriers(const char *body, size_t length, GError **error);
+
 /** msk_nova_parse_aggregates: @body: {"aggregates": [...]}. Returns: (transfer full) (element-type
  *  MskAggregate) */
 GPtrArray *msk_nova_parse_aggregates(const char *body, size_t length, GError **error);

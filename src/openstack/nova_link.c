@@ -500,14 +500,17 @@ msk_nova_link_send(MskNovaLink *self, MskComputeCall *call, const MskNovaRequest
 }
 
 bool
-msk_nova_link_ask_placement(MskNovaLink *self, const char *path, int64_t timeout_us,
+msk_nova_link_ask_placement(MskNovaLink *self, const char *path, unsigned minor, int64_t timeout_us,
                             MskHttpAnswer *ret, GError **error)
 {
     int64_t limit_us = timeout_us > 0 ? MIN(timeout_us, self->timeout_us) : self->timeout_us;
     const MskKeystoneFilter placement = {
         .type = "placement", .region = self->filter.region, .interfaces = self->interfaces};
+    g_autofree char *version = g_strdup_printf("OpenStack-API-Version: placement 1.%u", minor);
+    const char *const headers[] = {version, NULL};
     const MskKeystoneCall call = {.method = "GET",
                                   .service = &placement,
+                                  .headers = minor > 0 ? headers : NULL,
                                   .path = path,
                                   .deadline_mono_us = g_get_monotonic_time() + limit_us};
     g_auto(MskHttpAnswer) answer = {0};

@@ -93,6 +93,8 @@ bool msk_nova_link_send(MskNovaLink *self, MskComputeCall *call, const MskNovaRe
                         MskHttpAnswer *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
 /** msk_nova_link_ask_placement: GETs @path of the Placement beside Nova, with the same account. Any
- *  status but 200 is an error. @timeout_us: as of a request. @ret: (out) (to be cleared) */
-bool msk_nova_link_ask_placement(MskNovaLink *self, const char *path, int64_t timeout_us,
-                                 MskHttpAnswer *ret, GError **error) G_GNUC_WARN_UNUSED_RESULT;
+ *  status but 200 is an error. @minor: of its microversion 1.x. @timeout_us: as of a request.
+ *  @ret: (out) (to be cleared) */
+bool msk_nova_link_ask_placement(MskNovaLink *self, const char *path, unsigned minor,
+                                 int64_t timeout_us, MskHttpAnswer *ret,
+                                 GError **error) G_GNUC_WARN_UNUSED_RESULT;

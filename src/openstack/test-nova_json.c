@@ -293,13 +293,16 @@ test_demands(void)
         {"hw:mem_encryption", "True", {.encrypted_memory = true}, false},
         {"pci_passthrough:alias", "gpu:1", {.passthrough = true}, false},
         {"accel:device_profile", "fpga", {.passthrough = true, .accelerator = true}, false},
-        {"trait:CUSTOM_FAST", "required", {.filters = true}, false},
+        {"trait:CUSTOM_FAST", "required", {0}, false},
+        {"trait1:CUSTOM_FAST", "required", {.filters = true}, false},
+        {"capabilities:cpu_info:vendor", "AMD", {.filters = true}, false},
+        {"aggregate_instance_extra_specs:ssd", "true", {0}, false},
         {"hw_disk_bus", "virtio", {0}, true},
         {"hw_mem_encryption", "false", {0}, true},
         {"hw_mem_encryption", "true", {.encrypted_memory = true}, true},
         {"hw_tpm_version", "2.0", {.vtpm = true, .owners_secret = true}, true},
         {"hw_numa_nodes", "2", {.numa = true}, true},
-        {"trait:CUSTOM_FAST", "required", {.filters = true}, true},
+        {"trait:CUSTOM_FAST", "required", {0}, true},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
@@ -314,6 +317,43 @@ test_demands(void)
         g_assert_cmpmem(&server->demands, sizeof server->demands, &rows[i].demands,
                         sizeof rows[i].demands);
     }
+}
+
+static void
+test_aggregate_specs_and_traits(void)
+{
+    static const char body[] =
+        "{\"server\": {\"id\": \"u1\", \"OS-EXT-SRV-ATTR:host\": null,"
+        " \"flavor\": {\"extra_specs\": {\"ssd\": \"true\", \"hw:cpu_policy\": \"shared\", \"n\": "
+        "1,"
+        " \"aggregate_instance_extra_specs:a:b\": \">= 2\", \"trait:A\": \"required\","
+        " \"trait:B\": \"forbidden\", \"trait:C\": \"preferred\", \"trait1:D\": \"required\"}},"
+        " \"image\": {\"properties\": {\"trait:E\": \"required\", \"trait:F\": \"forbidden\","
+        " \"trait:G&name=x\": \"required\", \"trait:\": \"required\", \"os\": \"linux\"}}}}";
+    g_autoptr(MskServer) parsed = msk_nova_parse_server(body, strlen(body), NULL);
+    g_autoptr(MskServer) server = msk_server_copy(parsed);
+    g_autofree char *specs = g_strjoinv("|", server->aggregate_specs);
+    g_autofree char *traits = g_strjoinv("|", server->traits);
+
+    g_assert_cmpstr(specs, ==, "ssd|true|aggregate_instance_extra_specs:a:b|>= 2");
+    g_assert_cmpstr(traits, ==, "A|!B|E");
+}
+
+static void
+test_trait_carriers(void)
+{
+    static const char body[] =
+        "{\"resource_providers\": [{\"uuid\": \"h1\", \"root_provider_uuid\": \"h1\"},"
+        " {\"uuid\": \"gpu1\", \"root_provider_uuid\": \"h1\"},"
+        " {\"uuid\": \"gpu2\", \"root_provider_uuid\": \"h2\"}]}";
+    static const char without_root[] = "{\"resource_providers\": [{\"uuid\": \"h1\"}]}";
+    g_autoptr(GHashTable) carriers = msk_nova_parse_trait_carriers(body, strlen(body), NULL);
+
+    g_assert_cmpuint(g_hash_table_size(carriers), ==, 2);
+    g_assert_cmpuint(GPOINTER_TO_UINT(g_hash_table_lookup(carriers, "h1")), ==, MSK_TRAIT_ON_HOST);
+    g_assert_cmpuint(GPOINTER_TO_UINT(g_hash_table_lookup(carriers, "h2")), ==,
+                     MSK_TRAIT_ON_DEVICE);
+    g_assert_null(msk_nova_parse_trait_carriers(without_root, strlen(without_root), NULL));
 }
 
 static void
@@ -384,5 +424,7 @@ main(int argc, char **argv)
     g_test_add_func("/nova_json/demands", test_demands);
     g_test_add_func("/nova_json/server_groups", test_server_groups);
     g_test_add_func("/nova_json/room", test_room);
+    g_test_add_func("/nova_json/aggregate_specs_and_traits", test_aggregate_specs_and_traits);
+    g_test_add_func("/nova_json/trait_carriers", test_trait_carriers);
     return g_test_run();
 }

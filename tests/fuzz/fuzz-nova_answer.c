@@ -46,8 +46,10 @@ read_room_and_groups(const char *body, size_t size)
     (void) msk_nova_parse_allocations(body, size, hosts->pdata[0], NULL);
     (void) msk_nova_parse_server_groups(body, size, groups, NULL);
     GPtrArray *providers = msk_nova_parse_providers(body, size, NULL);
+    GHashTable *carriers = msk_nova_parse_trait_carriers(body, size, NULL);
 
     g_clear_pointer(&providers, g_ptr_array_unref);
+    g_clear_pointer(&carriers, g_hash_table_unref);
     for (unsigned i = 0; i < groups->len; i++) {
         g_assert_cmpuint(((const MskServerGroup *) groups->pdata[i])->max_per_host, >, 0);
     }

@@ -17,6 +17,7 @@ import socket
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
+from typing import Any
 
 from kit.daemon import Daemon, answers_http, answers_tcp, entry_point, run, uwsgi
 from kit.host import KitError, wait_until
@@ -44,6 +45,7 @@ class Nova:
         self.heartbeat_s = heartbeat_s
         self.down_s = down_s
         self.more_defaults: dict[str, object] = {}  # options of [DEFAULT], set before the start
+        self.scheduler_filters: list[str] = []  # in place of Nova's default, the same
         self.port, self.placement_port, self.stubs_port = free_port(), free_port(), free_port()
         self.url = f"http://127.0.0.1:{self.port}/v2.1"
         self.placement_url = f"http://127.0.0.1:{self.placement_port}"
@@ -161,6 +163,18 @@ class Nova:
         found = self._send("GET", f"{self.placement_url}/resource_providers?required={traits}",
                            None, (), "placement 1.22")
         return {provider["name"] for provider in found["resource_providers"]}
+
+    def add_traits(self, host: str, *traits: str) -> None:
+        """Gives a host custom traits in Placement."""
+        def call(method: str, path: str, body: object = None) -> Any:
+            return self._send(method, self.placement_url + path, body, (), "placement 1.22")
+
+        provider, = call("GET", f"/resource_providers?name={host}")["resource_providers"]
+        path = f"/resource_providers/{provider['uuid']}/traits"
+        for trait in traits:
+            call("PUT", f"/traits/{trait}")
+        present = call("GET", path)
+        call("PUT", path, {**present, "traits": [*present["traits"], *traits]})
 
     def _order(self, *words):
         with socket.socket(socket.AF_UNIX) as orders:
@@ -343,6 +357,8 @@ class Nova:
             "database": {"connection": self.database.url("nova", "nova", PASSWORD)},
             "conductor": {"workers": 1},
             "scheduler": {"workers": 1, "discover_hosts_in_cells_interval": 2},
+            "filter_scheduler": {"enabled_filters": ",".join(self.scheduler_filters)}
+            if self.scheduler_filters else {},
             "quota": {name: -1 for name in ("instances", "cores", "ram")},
             "keystone_authtoken": self._client("nova", www_authenticate_uri=self.keystone.base),
             "placement": self._client("placement", endpoint_override=self.placement_url),

@@ -24,6 +24,7 @@
 #define NO_HOST       "No valid host was found."
 #define LOCK_FAULT    "libvirtError: failed to get the " MSK_QEMU_LOCK_ERROR " of a disk"
 #define AGGREGATE     "rack"
+#define TRAIT         "CUSTOM_FAST"
 #define POWERING_OFF  "powering-off"
 #define MAX_PLACES    SIM_MAX_HOSTS
 #define UNAVAILABLE   MSK_ERROR_UNAVAILABLE
@@ -572,6 +573,8 @@ passes_filters(const SimServer *server, const SimHost *host)
                      (cloud.servers[i].policy == server->policy && cloud.servers[i].host == host);
     }
     return has_room(host) &&
+           (!server->needs_aggregate || host->in_aggregate || cloud.ignores_aggregates) &&
+           !(host->has_trait ? server->forbids_trait : server->needs_trait) &&
            (host->slots == 0 || count_allocations(host) + slots_of(server) <= host->slots) &&
            (server->policy == MSK_GROUP_SOFT ||
             has_member == (server->policy == MSK_GROUP_AFFINITY));
@@ -1538,6 +1541,12 @@ describe(SimServer *server)
     self->demands.owners_secret = server->needs_owners_secret;
     self->demands.passthrough = server->has_gpu;
     self->demands.encrypted_memory = server->has_sev;
+    if (server->needs_aggregate) {
+        self->aggregate_specs = g_strsplit(MSK_AGGREGATE_SCOPE AGGREGATE " true", " ", -1);
+    }
+    if (server->needs_trait || server->forbids_trait) {
+        self->traits = g_strsplit(server->needs_trait ? TRAIT : "!" TRAIT, " ", -1);
+    }
     self->fault = g_strdup(
         server->vm_state == MSK_VM_ERROR && server->task_state == NULL ? server->failure : NULL);
     self->has_never_run = server->has_never_run;
@@ -1885,6 +1894,26 @@ read_room(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
     return hypervisor->is_read;
 }
 
+static GHashTable *
+find_trait(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
+           G_GNUC_UNUSED const char *trait, G_GNUC_UNUSED int64_t timeout_us, GError **error)
+{
+    g_autoptr(GHashTable) answer = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+    SimFault fault;
+
+    if (!begin_read("ask Placement for a trait", &fault, error) ||
+        (cloud.hides_aggregates && !refuse(error, MSK_ERROR_DENIED, "the policy forbids that"))) {
+        return NULL;
+    }
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        if (cloud.hosts[i].has_trait) {
+            g_hash_table_insert(answer, g_strdup(cloud.hosts[i].name),
+                                GUINT_TO_POINTER(MSK_TRAIT_ON_HOST));
+        }
+    }
+    return end_read(fault, error) ? g_steal_pointer(&answer) : NULL;
+}
+
 static GPtrArray *
 list_allocated(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call, const char *uuid,
                GError **error)
@@ -2112,17 +2141,22 @@ has_share(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call, co
 }
 
 static GPtrArray *
-list_aggregates(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call, GError **error)
+list_aggregates(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
+                G_GNUC_UNUSED int64_t timeout_us, GError **error)
 {
-    g_autoptr(GPtrArray) answer = g_ptr_array_new();
+    g_autoptr(GPtrArray) answer =
+        g_ptr_array_new_with_free_func((GDestroyNotify) msk_aggregate_free);
     MskAggregate *aggregate = g_new0(MskAggregate, 1);
     SimFault fault;
 
     aggregate->id = 1;
     aggregate->name = g_strdup(AGGREGATE);
     aggregate->hosts = g_ptr_array_new_with_free_func(g_free);
+    aggregate->metadata = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+    g_hash_table_insert(aggregate->metadata, g_strdup(AGGREGATE), g_strdup("true"));
     g_ptr_array_add(answer, aggregate);
-    if (!begin_read("list aggregates", &fault, error)) {
+    if (!begin_read("list aggregates", &fault, error) ||
+        (cloud.hides_aggregates && !refuse(error, MSK_ERROR_DENIED, "the policy forbids that"))) {
         return NULL;
     }
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
@@ -2265,6 +2299,7 @@ sim_compute_new(void)
         .list_server_groups = list_server_groups,
         .list_hypervisors = list_hypervisors,
         .read_room = read_room,
+        .find_trait = find_trait,
         .list_allocated = list_allocated,
         .set_aggregate_host = set_aggregate_host,
     };

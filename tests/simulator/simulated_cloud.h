@@ -66,6 +66,7 @@ typedef struct SimHost {
     bool forced_down;
     char *disabled_reason;
     bool in_aggregate;
+    bool has_trait;
     bool reserved;
     bool is_booting; /* a fence device has switched it on; it is still off */
     unsigned n_power_ons;
@@ -183,6 +184,9 @@ typedef struct {
     bool has_gpu;             /* Nova accepts its live migration, and fails that later */
     bool has_sev;
     bool stays_in_place;  /* HA_MoveForRoom=False */
+    bool needs_aggregate; /* by its flavor */
+    bool needs_trait;
+    bool forbids_trait;
     unsigned n_snapshots; /* in libvirt */
     bool has_share;
     bool has_never_run;
@@ -276,11 +280,13 @@ typedef struct {
     int64_t conductor_died_us; /* all of these, on sim_now_us(); 0: they run */
     int64_t scheduler_died_us; /* the same */
     bool fails_to_list_groups;
-    bool hides_actions;     /* its policy forbids the list of instance actions, */
-    bool hides_diagnostics; /* or the query of the hypervisor */
-    unsigned n_silent;      /* so many lists of migrations fail, as a cell does not answer */
-    int64_t call_us;        /* how long a call takes */
-    int64_t notice_us;      /* until Nova or libvirt notices that a server has died */
+    bool ignores_aggregates; /* its scheduler lacks that filter */
+    bool hides_aggregates;   /* its policy forbids that list, and Placement's that of the traits */
+    bool hides_actions;      /* its policy forbids the list of instance actions, */
+    bool hides_diagnostics;  /* or the query of the hypervisor */
+    unsigned n_silent;       /* so many lists of migrations fail, as a cell does not answer */
+    int64_t call_us;         /* how long a call takes */
+    int64_t notice_us;       /* until Nova or libvirt notices that a server has died */
     int64_t stop_us;
     int64_t evacuation_us;
     unsigned n_calls; /* to Nova and Placement, but for the heartbeats that every engine polls */

@@ -1050,6 +1050,7 @@ happen(void *data)
     } else if (strcmp(words[2], "policy") == 0) {
         cloud.hides_actions = strcmp(words[3], "hides-actions") == 0;
         cloud.hides_diagnostics = strcmp(words[3], "hides-diagnostics") == 0;
+        cloud.hides_aggregates = strcmp(words[3], "hides-aggregates") == 0;
     } else if (strcmp(words[2], "cloud") == 0) {
         cloud.away = strcmp(words[3], "away") == 0;
     } else if (strcmp(words[2], "groups") == 0) {
@@ -1098,6 +1099,9 @@ set_server(SimServer *server, const char *word)
                  {"gpu", &server->has_gpu},
                  {"sev", &server->has_sev},
                  {"stays-in-place", &server->stays_in_place},
+                 {"needs-aggregate", &server->needs_aggregate},
+                 {"needs-trait", &server->needs_trait},
+                 {"forbids-trait", &server->forbids_trait},
                  {"share", &server->has_share},
                  {"local-disk", &server->has_local_disk},
                  {"second-pool", &server->is_in_second_pool},
@@ -1205,6 +1209,8 @@ add_host(char **words)
     host->cpu = g_strv_contains((const char *const *) words, "new-cpu") ? 1 : 0;
     host->n_upgrades = g_strv_contains((const char *const *) words, "new-qemu") ? 1 : 0;
     host->stuck = g_strv_contains((const char *const *) words, "stuck");
+    host->in_aggregate = g_strv_contains((const char *const *) words, "aggregate");
+    host->has_trait = g_strv_contains((const char *const *) words, "trait");
     for (char **word = words; *word != NULL; word++) {
         if (g_str_has_prefix(*word, "slots=")) {
             host->slots = (unsigned) strtoul(*word + strlen("slots="), NULL, 10);
@@ -1354,6 +1360,8 @@ read_line(char **words)
         cloud.migration_errs = true;
     } else if (strcmp(word, "loses-arrivals") == 0) {
         cloud.loses_arrivals = true;
+    } else if (strcmp(word, "no-aggregate-filter") == 0) {
+        cloud.ignores_aggregates = true;
     } else if (strcmp(word, "one-conductor") == 0) {
         cloud.n_conductors = 1;
     } else if (strcmp(word, "cells") == 0) {

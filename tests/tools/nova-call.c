@@ -160,7 +160,7 @@ look(Line *self, const char *verb)
             msk_compute_list_migrations(self->compute, &self->call, word(self, 1), &self->error),
             any_migration);
     } else if (strcmp(verb, "aggregates") == 0) {
-        result = list_json(msk_compute_list_aggregates(self->compute, &self->call, &self->error),
+        result = list_json(msk_compute_list_aggregates(self->compute, &self->call, 0, &self->error),
                            any_aggregate);
     } else if (strcmp(verb, "script-topics") == 0) {
         result = json_array();

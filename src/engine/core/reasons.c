@@ -126,6 +126,9 @@ static const MskReasonType types[MSK_N_REASONS] = {
     [MSK_REASON_FILTERS] =
         {"scheduler_filters", MSK_CAUSE_UNKNOWN,
          "it asks for traits, aggregates or resources that only Nova's scheduler checks", NULL},
+    [MSK_REASON_REFUSED] = {"refused", MSK_CAUSE_UNKNOWN,
+                            "Nova has found no valid host for it, although a host has room now",
+                            NULL},
     [MSK_REASON_AFFINITY] = {"affinity", MSK_CAUSE_INSTANCE,
                              "its affinity group ties it to the failed host",
                              "create it in a group with the policy soft-affinity, or exclude it"},
@@ -143,6 +146,17 @@ static const MskReasonType types[MSK_N_REASONS] = {
          "no other host of its availability zone can take it, and this Nova does not tell whether "
          "it may leave the zone",
          "add a host to the zone"},
+    [MSK_REASON_TRAITS] =
+        {"traits", MSK_CAUSE_CAPACITY, "its required or forbidden traits rule out every other host",
+         "add or enable a host with those traits; see 'openstack resource provider trait list'"},
+    [MSK_REASON_AGGREGATE] = {"aggregate", MSK_CAUSE_CAPACITY,
+                              "no other host of its flavor's aggregate can take it, and Nova may "
+                              "refuse the hosts outside",
+                              "add a host to the aggregate"},
+    [MSK_REASON_AGGREGATE_FULL] =
+        {"aggregate", MSK_CAUSE_CAPACITY,
+         "no host of its flavor's aggregate has room for it, and Nova may refuse the hosts outside",
+         "add a host to the aggregate, or move other instances out of it"},
     [MSK_REASON_ANTI_AFFINITY] =
         {"anti_affinity", MSK_CAUSE_CAPACITY,
          "every other host has a member of its anti-affinity group",

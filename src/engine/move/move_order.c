@@ -38,8 +38,8 @@ enter(const MskEvacuation *evacuation, const GPtrArray *moves)
         MskStartEntry *entry =
             msk_start_entry_of(move->instance, recovery->host, evacuation->missing_since);
 
-        entry->lacks_room =
-            msk_move_is_overcommitted(move) || (move->is_held && !has_other_way(evacuation));
+        entry->lacks_room = msk_move_is_overcommitted(move) || move->verdict.leaves_aggregate ||
+                            (move->is_held && !has_other_way(evacuation));
         g_ptr_array_add(entries, entry);
     }
     if (entries->len > 0 && MSK_RECOVERY_STORE(recovery, msk_store_start_enter, &recovery->ref,

@@ -348,7 +348,8 @@ lacks_hosts(const Moving *self)
     for (unsigned i = 0; i < self->evacuation->moves->len; i++) {
         const MskMove *move = msk_move_at(self->evacuation, i);
 
-        if (move->row->status == MSK_MOVE_FAILED && move->is_held &&
+        if (move->row->status == MSK_MOVE_FAILED &&
+            (move->is_held || move->verdict.leaves_aggregate) &&
             msk_verdict_lacks_host(&move->verdict)) {
             return true;
         }

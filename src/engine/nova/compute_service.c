@@ -343,7 +343,7 @@ set_aggregates(MskEvacuation *evacuation, MskComputeCall *call, const char *host
                GError **error)
 {
     MskCompute *compute = evacuation->recovery->context->compute;
-    g_autoptr(GPtrArray) aggregates = msk_compute_list_aggregates(compute, call, error);
+    g_autoptr(GPtrArray) aggregates = msk_compute_list_aggregates(compute, call, 0, error);
 
     for (unsigned i = 0; aggregates != NULL && i < aggregates->len; i++) {
         const MskAggregate *one = g_ptr_array_index(aggregates, i);

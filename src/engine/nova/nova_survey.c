@@ -6,6 +6,7 @@
 #include "engine/nova/evacuation_step.h"
 #include "engine/nova/nova_record.h"
 #include "engine/nova/nova_state.h"
+#include "engine/nova/survey_eligibility.h"
 #include "engine/nova/survey_groups.h"
 #include "engine/nova/survey_instances.h"
 #include "engine/nova/survey_queries.h"
@@ -59,6 +60,7 @@ read_services(const MskRecoveryContext *context, MskSurvey *survey, GError **err
 
         g_free(host->zone);
         host->zone = g_strdup(service->zone);
+        host->joins_aggregates = joins;
         host->joins_any_zone = joins && g_strcmp0(service->zone, DEFAULT_ZONE) == 0;
         host->is_unlisted = false;
         host->is_reachable = service->up;
@@ -173,6 +175,9 @@ add_placement(MskSurvey *survey, const GPtrArray *hypervisors, GPtrArray *unsure
         if (host != NULL && host->uuid == NULL && hypervisor->is_proxy) {
             exclude_proxy(host);
         }
+        if (host != NULL) {
+            msk_nova_apply_traits(survey, host, hypervisor);
+        }
         if (host != NULL && hypervisor->is_read && !host->is_room_known) {
             host->is_room_known = !hypervisor->is_partial;
             host->free = hypervisor->free;
@@ -206,25 +211,12 @@ query_departure(void *data, unsigned i)
          g_strcmp0(server->launched_at, listed->launched_at) != 0);
 }
 
-static bool
-relies_on_unknown_room(const MskSurvey *survey)
-{
-    g_autoptr(GArray) verdicts = msk_survey_plan(survey);
-
-    for (unsigned i = 0; i < verdicts->len; i++) {
-        const MskTarget *target = g_array_index(verdicts, MskVerdict, i).target;
-
-        if (target != NULL && !target->is_room_known) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns: (transfer container) the unread hypervisors of all failed hosts, and of @n others.
- * @by_records: Nova has not said yet which hosts are usable. */
+ * @by_records: Nova has not said yet which hosts are usable.
+ * @eligibility: (nullable) that the others have. */
 static GPtrArray *
-choose_unread(const MskSurvey *survey, const GPtrArray *hypervisors, unsigned n, bool by_records)
+choose_unread(const MskSurvey *survey, const GPtrArray *hypervisors, unsigned n, bool by_records,
+              const MskEligibility *eligibility)
 {
     GPtrArray *chosen = g_ptr_array_new();
     unsigned n_others = 0;
@@ -238,8 +230,41 @@ choose_unread(const MskSurvey *survey, const GPtrArray *hypervisors, unsigned n,
         }
         bool is_usable = by_records ? host->is_in_service : host->is_usable;
 
-        if (host->instances != NULL || ((is_usable || host->is_reserved) && n_others++ < n)) {
+        if (host->instances != NULL || ((is_usable || host->is_reserved) &&
+                                        msk_mismatches(eligibility, host) == 0 && n_others++ < n)) {
             g_ptr_array_add(chosen, hypervisor);
+        }
+    }
+    return chosen;
+}
+
+/* An aggregate can be a few hosts among thousands, so each instance that the plan sends to an
+ * unread host gets @n more of those that it may use. Returns: (transfer container) (element-type
+ * MskHypervisor) */
+static GPtrArray *
+choose_wanted(const MskSurvey *survey, const GPtrArray *hypervisors, unsigned n)
+{
+    g_autoptr(GArray) verdicts = msk_survey_plan(survey);
+    g_autoptr(GHashTable) seen = g_hash_table_new(NULL, NULL); /* eligibilities and hypervisors */
+    GPtrArray *chosen = g_ptr_array_new();
+
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
+        const MskEligibility *eligibility = verdict->instance->eligibility;
+
+        if (verdict->target == NULL || verdict->target->is_room_known) {
+            continue;
+        }
+        eligibility = msk_mismatches(eligibility, verdict->target) == 0 ? eligibility : NULL;
+        if (!g_hash_table_add(seen, (void *) (uintptr_t) eligibility)) { /* a key */
+            continue;
+        }
+        g_autoptr(GPtrArray) more = choose_unread(survey, hypervisors, n, false, eligibility);
+
+        for (unsigned k = 0; k < more->len; k++) {
+            if (g_hash_table_add(seen, more->pdata[k])) {
+                g_ptr_array_add(chosen, more->pdata[k]);
+            }
         }
     }
     return chosen;
@@ -437,12 +462,20 @@ add_room(Reading *self)
                                                       : 0;
 
     add_placement_and_departures(self, self->hypervisors);
-    for (bool goes_on = self->room_error == NULL; goes_on; n = MAX(2 * n, FIRST_HOSTS)) {
-        g_autoptr(GPtrArray) next = choose_unread(survey, self->hypervisors, n, false);
+    g_autoptr(GPtrArray) next = choose_unread(survey, self->hypervisors, n, false, NULL);
 
-        goes_on = read_room_of(self, next);
+    while (self->room_error == NULL) {
+        (void) read_room_of(self, next); /* it notes the error */
         add_placement_and_departures(self, next);
-        goes_on = goes_on && next->len >= n && relies_on_unknown_room(survey);
+        if (survey->scope != MSK_SURVEY_RECOVERY) {
+            return;
+        }
+        n = MAX(2 * n, FIRST_HOSTS);
+        g_ptr_array_unref(next);
+        next = choose_wanted(survey, self->hypervisors, n);
+        if (next->len == 0) {
+            return;
+        }
     }
 }
 
@@ -464,7 +497,7 @@ read_nova(void *data)
     if (survey->scope == MSK_SURVEY_FAILED) {
         msk_nova_read_shares(context->compute, survey);
     }
-    msk_nova_check_pins(context->compute, survey);
+    msk_nova_read_eligibility(context->compute, survey);
     msk_nova_read_groups(context->compute, survey);
 }
 
@@ -483,7 +516,7 @@ msk_nova_survey(const MskRecoveryContext *context, MskSurvey *survey, GError **e
             self.hypervisors = recall_hypervisors(msk_nova_state(context));
         }
         if (self.hypervisors != NULL) {
-            self.first = choose_unread(survey, self.hypervisors, FIRST_HOSTS, true);
+            self.first = choose_unread(survey, self.hypervisors, FIRST_HOSTS, true, NULL);
         }
         (void) msk_task_beside(read_nova, read_hypervisors, &self, 0); /* both run */
     }

@@ -7,47 +7,6 @@
 #include "engine/nova/survey_queries.h"
 
 static bool
-has_zone(const GPtrArray *aggregates, const char *zone)
-{
-    for (unsigned i = 0; i < aggregates->len; i++) {
-        if (g_strcmp0(((const MskAggregate *) aggregates->pdata[i])->zone, zone) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Releases of Nova that show pinned_availability_zone enforce it only through aggregates. So an
- * instance that is pinned to a zone without an aggregate, such as the default, can go anywhere. */
-void
-msk_nova_check_pins(MskCompute *compute, MskSurvey *survey)
-{
-    MskComputeCall call = {.request_id = survey->call.request_id};
-    g_autoptr(GHashTable) listed = msk_nova_index_instances(survey);
-    g_autoptr(GPtrArray) aggregates = NULL;
-    g_autoptr(GError) error = NULL;
-    GHashTableIter iter;
-    void *value = NULL;
-
-    g_hash_table_iter_init(&iter, listed);
-    while (g_hash_table_iter_next(&iter, NULL, &value)) {
-        MskInstance *instance = ((const MskListedInstance *) value)->instance;
-
-        if (instance->zone != NULL && aggregates == NULL && error == NULL) {
-            aggregates = msk_compute_list_aggregates(compute, &call, &error);
-        }
-        if (instance->zone != NULL &&
-            (aggregates == NULL || !has_zone(aggregates, instance->zone))) {
-            instance->is_pin_known = aggregates != NULL;
-            instance->zone = NULL;
-        }
-    }
-    if (error != NULL) {
-        msk_survey_add_gap(survey, "the aggregates of the availability zones", error);
-    }
-}
-
-static bool
 has_listed_member(const MskServerGroup *group, GHashTable *listed)
 {
     for (unsigned i = 0; i < group->members->len; i++) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/nova/survey_instances.h"
 
+#include <string.h>
+
 #include "base/error.h"
 #include "compute/nova_client.h"
 #include "engine/nova/evacuation_step.h"
@@ -77,6 +79,8 @@ new_instance(const MskInstanceRules *rules, MskNovaRecord *record, unsigned n_fa
         .restart_obstacle = msk_refusal_foresee(server, MSK_REFUSES_START),
         .doubt = doubt_of(&server->demands),
         .is_leaving = msk_nova_record_may_be_leaving(record) || msk_server_is_being_deleted(server),
+        .is_refused = server->vm_state == MSK_VM_ERROR && server->fault != NULL &&
+                      strstr(server->fault, MSK_NO_VALID_HOST) != NULL,
         .changed_us = server->updated_us,
         .needs.of = {[MSK_AMOUNT_MEMORY_MIB] = memory_mib, [MSK_AMOUNT_VCPUS] = server->vcpus},
         .is_pin_known = server->is_pin_known,
@@ -344,8 +348,7 @@ msk_nova_read_caveats(const MskRecoveryContext *context, MskSurvey *survey)
         }
     }
     if (!msk_nova_read_volumes(context, instances, &error)) {
-        g_ptr_array_add(survey->notes,
-                        g_strconcat("which volumes are encrypted: ", error->message, NULL));
+        msk_survey_add_note(survey, "which volumes are encrypted", error);
     }
     if (are_extra_specs_hidden(instances)) {
         g_ptr_array_add(survey->notes,

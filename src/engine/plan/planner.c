@@ -173,12 +173,13 @@ msk_plan_sort_moves(GPtrArray *instances)
 
 typedef struct {
     MskRoom room;
-    GArray *verdicts;   /* MskVerdict */
-    MskDemand *demands; /* one for each verdict */
-    GPtrArray *movable; /* MskDemand: those that have a slot, and may get another */
-    int64_t effort;     /* that is left for msk_repack() */
-    bool has_tried_all; /* in this pass */
-    bool ends_early;    /* at the first instance that finds no host */
+    GArray *verdicts;       /* MskVerdict */
+    MskDemand *demands;     /* one for each verdict */
+    GPtrArray *movable;     /* MskDemand: those that have a slot, and may get another */
+    int64_t effort;         /* that is left for msk_repack() */
+    bool has_tried_all;     /* in this pass */
+    bool leaves_aggregates; /* in this pass, which is only for the instances that have one */
+    bool ends_early;        /* at the first instance that finds no host */
 } Plan;
 
 static MskVerdict *
@@ -222,6 +223,10 @@ explain(const Plan *self, const MskDemand *demand, MskVerdict *verdict)
     } else if (best == MSK_FIT_AGAINST_GROUP) {
         verdict->reason = instance->group->policy == MSK_GROUP_AFFINITY ? MSK_REASON_AFFINITY
                                                                         : MSK_REASON_ANTI_AFFINITY;
+    } else if (best == MSK_FIT_OTHER_AGGREGATE) {
+        verdict->reason = MSK_REASON_AGGREGATE;
+    } else if (best == MSK_FIT_WRONG_TRAITS) {
+        verdict->reason = MSK_REASON_TRAITS;
     } else if (best == MSK_FIT_OTHER_ZONE) {
         verdict->reason = MSK_REASON_ZONE;
     }
@@ -241,19 +246,42 @@ recount_room(const Plan *self, const MskDemand *demand, MskVerdict *verdict)
     }
 }
 
+/* Room can be made in an aggregate that is only too full. */
+static MskReason
+why_outside(const Plan *self, const MskDemand *demand)
+{
+    MskDemand inside = *demand;
+    MskVerdict verdict = {.instance = demand->instance, .source = demand->source};
+
+    inside.may_leave_aggregate = false;
+    explain(self, &inside, &verdict);
+    return verdict.reason == MSK_REASON_NO_ROOM || verdict.reason == MSK_REASON_ROOM_KEPT
+               ? MSK_REASON_AGGREGATE_FULL
+               : MSK_REASON_AGGREGATE;
+}
+
 /* For a demand that has a slot. */
 static void
-conclude(const MskDemand *demand, MskVerdict *verdict)
+conclude(const Plan *self, const MskDemand *demand, MskVerdict *verdict)
 {
     const MskInstance *instance = demand->instance;
     const MskTarget *target = demand->slot->host;
 
+    verdict->leaves_aggregate = msk_demand_is_outside(demand, target);
+    verdict->was_refused =
+        instance->is_refused && !demand->heeds_refusal && !verdict->leaves_aggregate;
     if (demand->zone == NULL && msk_demand(verdict).zone != NULL) {
         verdict->reason = MSK_REASON_MAYBE_ZONE;
     } else if (demand->takes_last_resort && target->drawback != MSK_REASON_NONE) {
         verdict->reason = target->drawback;
+    } else if (verdict->leaves_aggregate) {
+        verdict->reason = why_outside(self, demand);
     } else if (instance->doubt != MSK_REASON_NONE) {
         verdict->reason = instance->doubt;
+    } else if (verdict->was_refused && target->is_room_known) {
+        verdict->reason = MSK_REASON_REFUSED;
+    } else if (instance->eligibility != NULL && instance->eligibility->is_incomplete) {
+        verdict->reason = MSK_REASON_FILTERS;
     } else if (demand->source->doubt != MSK_REASON_NONE) {
         verdict->reason = demand->source->doubt;
     } else {
@@ -265,10 +293,27 @@ conclude(const MskDemand *demand, MskVerdict *verdict)
 }
 
 static bool
+has_aggregate(const MskInstance *instance)
+{
+    return instance->eligibility != NULL && instance->eligibility->has_aggregate;
+}
+
+static bool
 is_waiting(const Plan *self, unsigned i)
 {
+    const MskVerdict *verdict = verdict_at(self, i);
+
     return self->demands[i].slot == NULL &&
-           msk_reason_type(verdict_at(self, i)->reason)->cause == MSK_CAUSE_CAPACITY;
+           msk_reason_type(verdict->reason)->cause == MSK_CAUSE_CAPACITY &&
+           (!self->leaves_aggregates || has_aggregate(verdict->instance));
+}
+
+static MskDemand *
+renew_demand(const Plan *self, unsigned i)
+{
+    self->demands[i] = msk_demand(verdict_at(self, i));
+    self->demands[i].may_leave_aggregate = self->leaves_aggregates;
+    return &self->demands[i];
 }
 
 static bool
@@ -348,6 +393,12 @@ place(Plan *self, MskDemand *const *demands, unsigned n)
     if (demand->slot != NULL || find_slot(self, demands, n)) {
         return true;
     }
+    if (demand->heeds_refusal) { /* the cloud may have changed since */
+        demand->heeds_refusal = false;
+        if (find_slot(self, demands, n)) {
+            return true;
+        }
+    }
     if (demand->zone != NULL && !demand->instance->is_pin_known) {
         demand->zone = NULL;
         if (find_slot(self, demands, n)) {
@@ -379,9 +430,8 @@ use_any_host(Plan *self, unsigned pass)
 
     for (unsigned i = 0; i < self->verdicts->len; i++) {
         if (takes_any_host(verdict_at(self, i)->source, pass) && is_waiting(self, i)) {
-            self->demands[i] = msk_demand(verdict_at(self, i));
-            self->demands[i].takes_last_resort = pass == LAST_RESORT;
-            demands[n++] = &self->demands[i];
+            demands[n] = renew_demand(self, i);
+            demands[n++]->takes_last_resort = pass == LAST_RESORT;
         }
     }
     self->has_tried_all = false;
@@ -432,39 +482,52 @@ list_reserved(const MskCloud *cloud, const MskTarget *source)
     return hosts;
 }
 
+/* Returns: (nullable) */
+static const MskSlot *
+find_taken(const Plan *self, const MskTarget *source)
+{
+    for (unsigned i = 0; i < self->room.n_slots; i++) {
+        if (self->room.slots[i].taken_by == source) {
+            return &self->room.slots[i];
+        }
+    }
+    return NULL;
+}
+
 /* A failed host keeps the first reserved host that takes any of its instances, and gets no other.
  */
 static void
 use_reserved_host(Plan *self, const MskTarget *source)
 {
     g_autoptr(GPtrArray) hosts = list_reserved(self->room.cloud, source);
+    const MskSlot *own = self->leaves_aggregates ? find_taken(self, source) : NULL;
 
     for (unsigned k = 0; k < hosts->len; k++) {
         MskSlot *slot = msk_room_find(&self->room, g_ptr_array_index(hosts, k));
         bool has_refused = false;
 
-        if (slot == NULL || slot->is_taken) {
+        if (slot == NULL || (own != NULL ? slot != own : slot->taken_by != NULL)) {
             continue;
         }
         for (unsigned i = 0; i < self->verdicts->len; i++) {
             const MskVerdict *verdict = verdict_at(self, i);
-            MskDemand *demand = &self->demands[i];
             bool is_off = !is_to_run(verdict->instance) && !self->room.cloud->has_scheduler;
 
             /* Those that are off come last, and alone do not keep it if it has refused another. */
             if (verdict->source != source || !is_waiting(self, i) ||
-                (is_off && has_refused && !slot->is_taken)) {
+                (is_off && has_refused && slot->taken_by == NULL)) {
                 continue;
             }
-            *demand = msk_demand(verdict);
+            MskDemand *demand = renew_demand(self, i);
+
             demand->reserved = slot;
             if (place(self, &demand, 1)) {
-                slot->is_taken = true;
+                slot->taken_by = source;
             } else {
                 has_refused = has_refused || !is_off;
             }
         }
-        if (slot->is_taken) {
+        if (slot->taken_by != NULL) {
             return;
         }
     }
@@ -514,6 +577,35 @@ list_verdicts(const GPtrArray *failed)
     return verdicts;
 }
 
+static void
+use_all_ways(Plan *self, const GPtrArray *failed)
+{
+    for (unsigned way = FIRST_WAY; way <= SECOND_WAY; way++) {
+        for (unsigned i = 0; i < failed->len; i++) {
+            const MskTarget *source = g_ptr_array_index(failed, i);
+
+            if (source->ways[way] == MSK_WAY_RESERVED) {
+                use_reserved_host(self, source);
+            }
+        }
+        use_any_host(self, way);
+    }
+    if (self->room.has_last_resort && !self->room.cloud->spares_last_resort && !self->ends_early) {
+        use_any_host(self, LAST_RESORT);
+    }
+}
+
+static bool
+is_any_waiting(const Plan *self)
+{
+    for (unsigned i = 0; i < self->verdicts->len; i++) {
+        if (is_waiting(self, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static GArray *
 make_plan(const MskCloud *cloud, const GPtrArray *failed, bool ends_early)
 {
@@ -527,22 +619,15 @@ make_plan(const MskCloud *cloud, const GPtrArray *failed, bool ends_early)
                  .ends_early = ends_early};
 
     msk_room_init(&self.room, cloud, failed);
-    for (unsigned way = FIRST_WAY; way <= SECOND_WAY; way++) {
-        for (unsigned i = 0; i < failed->len; i++) {
-            const MskTarget *source = g_ptr_array_index(failed, i);
-
-            if (source->ways[way] == MSK_WAY_RESERVED) {
-                use_reserved_host(&self, source);
-            }
-        }
-        use_any_host(&self, way);
-    }
-    if (self.room.has_last_resort && !cloud->spares_last_resort && !ends_early) {
-        use_any_host(&self, LAST_RESORT);
+    use_all_ways(&self, failed);
+    /* Nova mostly refuses such a host, so these instances take no room that another is sure of. */
+    self.leaves_aggregates = true;
+    if (!ends_early && is_any_waiting(&self)) {
+        use_all_ways(&self, failed);
     }
     for (unsigned i = 0; i < verdicts->len; i++) {
         if (demands[i].slot != NULL) {
-            conclude(&demands[i], verdict_at(&self, i));
+            conclude(&self, &demands[i], verdict_at(&self, i));
         } else if (!ends_early) {
             recount_room(&self, &demands[i], verdict_at(&self, i));
         }
@@ -689,6 +774,10 @@ msk_verdict_text(const MskVerdict *self)
         g_string_append_printf(text, " (group '%s')", self->instance->group->name);
     } else if (self->reason == MSK_REASON_ZONE) {
         g_string_append_printf(text, " (zone '%s')", self->instance->zone);
+    } else if (self->reason == MSK_REASON_TRAITS) {
+        g_autofree char *traits = g_strjoinv(", ", self->instance->eligibility->traits);
+
+        g_string_append_printf(text, " (%s)", traits);
     } else if (self->lacks != 0) {
         g_autofree char *lacks = msk_amounts_text(self->lacks);
         int64_t needed_mib = self->instance->needs.of[MSK_AMOUNT_MEMORY_MIB];

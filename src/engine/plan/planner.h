@@ -7,9 +7,10 @@
  * decide.
  *
  * The instances of all failed hosts are put into one order, and each gets the host with the most
- * free memory among those that its zone and its group allow. If there is none, repack.h looks for
- * other targets for the instances before it. So the order decides which instances get a host, but
- * not whether all do. With Nova the scheduler chooses the target, unless steering.h objects.
+ * free memory among those that its zone, its group and eligibility.h allow. If there is none,
+ * repack.h looks for other targets for the instances before it. So the order decides which
+ * instances get a host, but not whether all do. With Nova the scheduler chooses the target, unless
+ * steering.h objects.
  *
  * Pure. survey.h collects the input.
  */
@@ -70,6 +71,7 @@ typedef struct MskInstance {
     MskReason doubt;                  /* its move may fail, whatever the room */
     bool is_leaving;                  /* it is on its way to another host, or is being deleted */
     int64_t changed_us;               /* when Nova's record of it has changed last; or 0 */
+    bool is_refused;       /* it is in ERROR, because Nova's scheduler has found no host for it */
     bool is_held;          /* its records forbid its move for now, so the plan leaves it out */
     unsigned n_setbacks;   /* repeated failures of its moves, whose reason the plan does not see */
     MskAmounts needs;      /* on its new host */
@@ -78,6 +80,7 @@ typedef struct MskInstance {
     const char *zone;      /* (nullable) that it is bound to */
     char *apart;           /* (nullable) the anti-affinity group that its metadata name */
     const MskGroup *group; /* (nullable) set by the survey, which owns it */
+    const struct MskEligibility *eligibility; /* (nullable) the same; NULL allows every host */
 
     /* For live migrations only. */
     bool avoids_doubtful_targets; /* in this plan; see live_doubts.h */
@@ -98,6 +101,7 @@ typedef enum { MSK_WAY_NONE, MSK_WAY_ANY_HOST, MSK_WAY_RESERVED } MskWay;
 /* A host: the source of its own instances, and a target for others. */
 typedef struct {
     char *name;
+    unsigned index;     /* in MskCloud.hosts */
     char *uuid;         /* (nullable) NULL: it is in no segment */
     char *segment_uuid; /* (nullable) */
     char *segment_name; /* (nullable) */
@@ -134,10 +138,11 @@ typedef struct {
     GHashTable *unmigrated;     /* (nullable) the uuids of its instances */
 
     /* From the backend: */
-    GPtrArray *instances; /* (nullable) MskInstance; NULL: not listed */
-    char *zone;           /* (nullable) */
-    bool joins_any_zone;  /* a reserved host that is added to the aggregates of the failed one */
-    bool is_unlisted;     /* by Nova, so the other hosts of its cell may be missing too */
+    GPtrArray *instances;  /* (nullable) MskInstance; NULL: not listed */
+    char *zone;            /* (nullable) */
+    bool joins_aggregates; /* as a reserved host, it is added to those of the failed one, */
+    bool joins_any_zone;   /* and also to that of its zone */
+    bool is_unlisted;      /* by Nova, so the other hosts of its cell may be missing too */
     bool is_reachable;
     bool is_disabled; /* Nova says so of its compute service */
     bool is_usable;   /* it takes instances without being taken out of the reserve */
@@ -174,7 +179,16 @@ typedef struct {
     MskReason doubt;         /* the reason that a lapse has replaced */
     unsigned lacks;          /* with NO_ROOM: a bit for each MskAmount that no host has enough of */
     int64_t most_free_mib;   /* with NO_ROOM: on a host that would otherwise take it */
+    bool leaves_aggregate;   /* its target is outside that of its flavor */
+    bool was_refused; /* its target has room, but Nova's refusal may have included that host */
 } MskVerdict;
+
+/** msk_verdict_fits: whether it has a target that Nova is not expected to refuse. */
+static inline bool
+msk_verdict_fits(const MskVerdict *self)
+{
+    return self->target != NULL && !self->leaves_aggregate && !self->was_refused;
+}
 
 /** msk_plan: @failed: (element-type MskTarget) hosts of @cloud.
  *  Returns: (transfer full) (element-type MskVerdict) for their instances, in the order of moves.

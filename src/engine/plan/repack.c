@@ -11,7 +11,7 @@ typedef struct {
     MskSlot *before;  /* (nullable) */
     unsigned index;   /* among the demands */
     double size;      /* its largest share of an amount that is free */
-    unsigned n_hosts; /* that it fits on alone; 0 until they are counted */
+    unsigned n_hosts; /* that it fits on alone; until they are counted, that it may use */
 } Item;
 
 typedef struct {
@@ -92,7 +92,8 @@ hardest_first(const void *a, const void *b)
     return left->index < right->index ? -1 : 1;
 }
 
-/* The large ones first, each on the emptiest host. That keeps the load even. */
+/* Those with few eligible hosts first, then the large ones, each on the emptiest host. That keeps
+ * the load even. */
 static bool
 spread(Packing *self, const MskAmounts *free)
 {
@@ -157,6 +158,7 @@ count_hosts(Packing *self)
     for (unsigned i = 0; i < self->n_items; i++) {
         Item *item = &self->items[i];
 
+        item->n_hosts = 0;
         for (unsigned k = 0; k < self->room->n_slots; k++) {
             item->n_hosts +=
                 msk_room_check(self->room, item->demand, &self->room->slots[k]) == MSK_FITS ? 1 : 0;
@@ -210,8 +212,14 @@ msk_repack(MskRoom *room, const GPtrArray *demands, int64_t *effort)
 
     for (unsigned i = 0; i < demands->len; i++) {
         MskDemand *demand = g_ptr_array_index(demands, i);
+        const MskEligibility *eligibility = demand->instance->eligibility;
 
-        items[i] = (Item){.demand = demand, .before = demand->slot, .index = i};
+        items[i] = (Item){.demand = demand,
+                          .before = demand->slot,
+                          .index = i,
+                          .n_hosts = eligibility != NULL && !demand->may_leave_aggregate
+                                         ? eligibility->n_eligible
+                                         : room->cloud->hosts->len};
         for (unsigned k = 0; k < MSK_N_AMOUNTS; k++) {
             int64_t amount = demand->instance->needs.of[k];
 

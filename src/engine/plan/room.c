@@ -15,7 +15,20 @@ msk_demand(const MskVerdict *verdict)
     return (MskDemand){.instance = instance,
                        .source = verdict->source,
                        .avoids_doubtful_targets = instance->avoids_doubtful_targets,
+                       .heeds_refusal = instance->is_refused,
                        .zone = instance->is_pin_known ? instance->zone : verdict->source->zone};
+}
+
+bool
+msk_demand_is_outside(const MskDemand *self, const MskTarget *host)
+{
+    const MskEligibility *eligibility = self->instance->eligibility;
+    unsigned mismatches = msk_mismatches(eligibility, host);
+
+    if (self->reserved != NULL && host->joins_aggregates) {
+        mismatches &= msk_mismatches(eligibility, self->source);
+    }
+    return (mismatches & MSK_OUTSIDE_AGGREGATE) != 0;
 }
 
 static unsigned
@@ -72,6 +85,19 @@ msk_slot_lacks(const MskSlot *slot, const MskAmounts *needs)
     return lacks;
 }
 
+/* If Nova has found no host although this one has room, it knows a rule that the planner does not.
+ * That says nothing about a host that was too full, such as the one where room is being made. */
+static bool
+has_refused(const MskTarget *host, const MskInstance *instance)
+{
+    const MskSlot untouched = {
+        .host = host, .is_room_known = host->is_room_known, .free = host->free};
+    bool is_made_for_it = g_strcmp0(host->kept.instance_uuid, instance->uuid) == 0 &&
+                          g_strcmp0(host->kept.host, host->name) == 0;
+
+    return !is_made_for_it && msk_slot_lacks(&untouched, &instance->needs) == 0;
+}
+
 static bool
 is_open(const MskRoom *self, const MskDemand *demand, const MskSlot *slot)
 {
@@ -98,11 +124,20 @@ msk_room_suits(const MskRoom *self, const MskDemand *demand, const MskSlot *slot
         !(demand->reserved != NULL && host->joins_any_zone)) {
         return MSK_FIT_OTHER_ZONE;
     }
+    if ((msk_mismatches(instance->eligibility, host) & MSK_WRONG_TRAITS) != 0) {
+        return MSK_FIT_WRONG_TRAITS;
+    }
+    if (!demand->may_leave_aggregate && msk_demand_is_outside(demand, host)) {
+        return MSK_FIT_OTHER_AGGREGATE;
+    }
     if (instance->group != NULL && !group_allows(self, instance->group, slot)) {
         return MSK_FIT_AGAINST_GROUP;
     }
     if (is_name_taken(self, instance, host)) {
         return MSK_FIT_NAME_TAKEN;
+    }
+    if (demand->heeds_refusal && has_refused(host, instance)) {
+        return MSK_FIT_REFUSED;
     }
     if (msk_slot_lacks(slot, &instance->needs) != 0) {
         return MSK_FIT_TOO_FULL;

@@ -6,13 +6,14 @@
  * files of the planner. Pure.
  */
 
+#include "engine/plan/eligibility.h"
 #include "engine/plan/planner.h"
 
 /* A host that has not failed. */
 typedef struct {
     const MskTarget *host;
     bool is_room_known;
-    bool is_taken; /* a reserved host, by one failed host */
+    const MskTarget *taken_by; /* (nullable) the one failed host that a reserved host serves */
     MskAmounts free;
     unsigned n_arrivals;
     unsigned position; /* in the heap */
@@ -34,7 +35,9 @@ typedef struct {
     const MskSlot *reserved; /* (nullable) only there */
     const char *zone;        /* (nullable) */
     bool takes_last_resort;
-    bool avoids_doubtful_targets;    /* see live_doubts.h */
+    bool avoids_doubtful_targets; /* see live_doubts.h */
+    bool may_leave_aggregate;
+    bool heeds_refusal;              /* by Nova, of the hosts that have room for it as they are */
     const MskInstance *on_behalf_of; /* (nullable) the instance for which it makes room */
     MskSlot *slot;                   /* (nullable) */
 } MskDemand;
@@ -43,8 +46,11 @@ typedef struct {
 typedef enum {
     MSK_FIT_CLOSED,
     MSK_FIT_OTHER_ZONE,
+    MSK_FIT_WRONG_TRAITS,
+    MSK_FIT_OTHER_AGGREGATE,
     MSK_FIT_AGAINST_GROUP,
     MSK_FIT_NAME_TAKEN,
+    MSK_FIT_REFUSED,
     MSK_FIT_TOO_FULL,
     MSK_FIT_KEPT, /* it would fit, but the room is for another instance */
     MSK_FITS,
@@ -57,8 +63,12 @@ void msk_room_init_without_failed(MskRoom *self, const MskCloud *cloud);
 void msk_room_clear(MskRoom *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskRoom, msk_room_clear)
 
-/** msk_demand: an instance that may be bound to the zone of its host asks for that zone. */
+/** msk_demand: for a host that Nova is sure to accept. So an instance that may be bound to the zone
+ *  of its host asks for that zone. */
 MskDemand msk_demand(const MskVerdict *verdict);
+
+/** msk_demand_is_outside: whether @host is outside the aggregate of the instance's flavor. */
+bool msk_demand_is_outside(const MskDemand *self, const MskTarget *host);
 
 /** msk_room_find: Returns: (nullable) */
 MskSlot *msk_room_find(const MskRoom *self, const MskTarget *host);

@@ -53,7 +53,8 @@ typedef struct {
 bool
 msk_verdict_awaits_room(const MskVerdict *self)
 {
-    return (self->reason == MSK_REASON_NO_ROOM || self->reason == MSK_REASON_ROOM_KEPT) &&
+    return (self->reason == MSK_REASON_NO_ROOM || self->reason == MSK_REASON_ROOM_KEPT ||
+            self->reason == MSK_REASON_AGGREGATE_FULL || self->was_refused) &&
            (self->instance->should_run || self->instance->awaits_start);
 }
 
@@ -685,7 +686,8 @@ msk_room_search_run(const MskRoomSearch *search, GError **error)
     if (slot == NULL) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "%s is too small for it, takes no instances, keeps its room for another, or is "
-                    "ruled out by zones, groups or segments. %s; see 'masakari-status room'",
+                    "ruled out by zones, aggregates, traits, groups or segments. %s; see "
+                    "'masakari-status room'",
                     search->host != NULL ? search->host : "every host",
                     search->host != NULL ? "Name another host, or none" : "Add or enable a host");
         return NULL;

@@ -29,7 +29,8 @@ typedef struct {
     bool moves_nothing;
 } MskRoomSearch;
 
-/** msk_verdict_awaits_room: whether the instance should run, and finds no host as they are full. */
+/** msk_verdict_awaits_room: whether the instance should run, and the hosts that Nova may accept are
+ * full. */
 bool msk_verdict_awaits_room(const MskVerdict *self);
 
 /** msk_room_search_hosts: Returns: (transfer container) (element-type MskTarget) the hosts whose

@@ -292,17 +292,19 @@ bool
 msk_shared_plan_names_target(const MskSharedPlan *self, const MskVerdict *verdict)
 {
     const MskInstance *instance = verdict->instance;
+    bool may_be_refused = instance->doubt != MSK_REASON_NONE || verdict->leaves_aggregate ||
+                          (instance->eligibility != NULL && instance->eligibility->is_incomplete);
 
     return self->is_steered && verdict->target != NULL &&
            verdict->target->drawback == MSK_REASON_NONE &&
-           (instance->should_run || instance->awaits_start || instance->doubt == MSK_REASON_NONE);
+           (instance->should_run || instance->awaits_start || !may_be_refused);
 }
 
 bool
 msk_shared_plan_goes_late(const MskSharedPlan *self, const MskVerdict *verdict)
 {
     return self->is_steered && verdict->target != NULL &&
-           !msk_shared_plan_names_target(self, verdict);
+           (verdict->leaves_aggregate || !msk_shared_plan_names_target(self, verdict));
 }
 
 /* Most instances stay in their zone, so the hosts of other zones count only if it has none. */

@@ -9,6 +9,8 @@ demand_of(const MskVerdict *verdict)
     MskDemand demand = msk_demand(verdict);
 
     demand.zone = verdict->reason == MSK_REASON_MAYBE_ZONE ? NULL : demand.zone;
+    demand.may_leave_aggregate = verdict->leaves_aggregate;
+    demand.heeds_refusal = false;
     return demand;
 }
 
@@ -117,12 +119,13 @@ is_sure_of_a_host(const MskRoom *room, const GArray *verdicts, const MskVerdict 
 static bool
 fits_on_last_resort(const MskRoom *room, const MskVerdict *verdict)
 {
-    /* Nova may not hold it to the zone of its host. */
+    /* Nova may not hold it to the zone of its host, nor to its aggregate. */
     const MskDemand demand = {.instance = verdict->instance,
                               .source = verdict->source,
                               .zone =
                                   verdict->instance->is_pin_known ? verdict->instance->zone : NULL,
-                              .takes_last_resort = true};
+                              .takes_last_resort = true,
+                              .may_leave_aggregate = true};
 
     for (unsigned i = 0; room->has_last_resort && i < room->n_slots; i++) {
         if (room->slots[i].host->drawback != MSK_REASON_NONE &&
@@ -205,7 +208,9 @@ msk_plan_alternatives(const MskCloud *cloud, const GArray *verdicts, const MskVe
                                  .is_in_segment = g_strcmp0(slot->host->segment_uuid,
                                                             verdict->source->segment_uuid) == 0};
 
+        /* If Nova refuses one host outside the aggregate, it refuses them all. */
         if (slot->host->drawback == MSK_REASON_NONE &&
+            (!verdict->leaves_aggregate || slot->host == verdict->target) &&
             msk_room_suits(&room, &demand, slot) == MSK_FITS) {
             g_array_append_val(found, one);
         }

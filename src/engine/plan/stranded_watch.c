@@ -201,7 +201,10 @@ name_waiting_instances(Run *self)
 static bool
 needs_proposal(const Run *self, const GPtrArray *waiting, const MskVerdict *verdict)
 {
-    for (unsigned i = 0; msk_verdict_awaits_room(verdict) && i < waiting->len; i++) {
+    /* After a refusal that the planner cannot explain, only an operator asks for a proposal. */
+    bool is_due = msk_verdict_awaits_room(verdict) && !verdict->was_refused;
+
+    for (unsigned i = 0; is_due && i < waiting->len; i++) {
         const MskHostRecord *host = g_ptr_array_index(waiting, i);
 
         if (g_strcmp0(host->host->uuid, verdict->source->uuid) == 0) {

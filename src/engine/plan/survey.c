@@ -37,6 +37,9 @@ msk_survey_new(MskSurveyScope scope)
     self->cloud.hosts = g_ptr_array_new_with_free_func((GDestroyNotify) msk_target_free);
     self->by_name = g_hash_table_new(g_str_hash, g_str_equal);
     self->groups = g_ptr_array_new_with_free_func(free_group);
+    self->eligibilities = g_ptr_array_new_with_free_func((GDestroyNotify) msk_eligibility_free);
+    self->trait_carriers =
+        g_hash_table_new_full(g_str_hash, g_str_equal, g_free, (GDestroyNotify) g_hash_table_unref);
     self->findings = msk_findings_new();
     self->gaps = g_ptr_array_new_with_free_func(g_free);
     self->notes = g_ptr_array_new_with_free_func(g_free);
@@ -49,6 +52,8 @@ msk_survey_free(MskSurvey *self)
     g_hash_table_unref(self->by_name);
     g_ptr_array_unref(self->cloud.hosts);
     g_ptr_array_unref(self->groups);
+    g_ptr_array_unref(self->eligibilities);
+    g_hash_table_unref(self->trait_carriers);
     g_ptr_array_unref(self->findings);
     g_ptr_array_unref(self->gaps);
     g_ptr_array_unref(self->notes);
@@ -80,6 +85,21 @@ msk_group_add(MskGroup *self, const char *uuid, MskInstance *instance, MskTarget
     }
 }
 
+MskEligibility *
+msk_survey_add_eligibility(MskSurvey *self, char **traits)
+{
+    MskEligibility *eligibility = msk_eligibility_new(&self->cloud, traits);
+
+    g_ptr_array_add(self->eligibilities, eligibility);
+    return eligibility;
+}
+
+void
+msk_survey_add_note(MskSurvey *self, const char *what, const GError *error)
+{
+    g_ptr_array_add(self->notes, g_strdup_printf("%s: %s", what, error->message));
+}
+
 void
 msk_survey_add_gap(MskSurvey *self, const char *what, const GError *error)
 {
@@ -97,6 +117,7 @@ msk_survey_host(MskSurvey *self, const char *name)
     if (host == NULL) {
         host = g_new0(MskTarget, 1);
         host->name = g_strdup(name);
+        host->index = self->cloud.hosts->len;
         host->obstacle = MSK_REASON_NO_SEGMENT;
         g_ptr_array_add(self->cloud.hosts, host);
         g_hash_table_insert(self->by_name, host->name, host);
@@ -154,7 +175,10 @@ void
 msk_survey_adopt_instances(MskTarget *host, GPtrArray *instances)
 {
     for (unsigned i = 0; i < instances->len; i++) {
-        ((MskInstance *) g_ptr_array_index(instances, i))->group = NULL;
+        MskInstance *instance = g_ptr_array_index(instances, i);
+
+        instance->group = NULL;
+        instance->eligibility = NULL;
     }
     host->instances = g_ptr_array_ref(instances);
 }

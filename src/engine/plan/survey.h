@@ -9,6 +9,7 @@
  */
 
 #include "engine/core/context.h"
+#include "engine/plan/eligibility.h"
 #include "engine/plan/planner.h"
 #include "store/records/host_record.h"
 
@@ -29,12 +30,14 @@ typedef struct MskSurvey {
     MskComputeCall call;  /* of the queries without which the survey fails */
 
     MskCloud cloud;
-    GHashTable *by_name; /* name to MskTarget */
-    GPtrArray *groups;   /* MskGroup */
-    GPtrArray *findings; /* MskFinding: none unless msk_survey_load_lapses() has read them */
-    GPtrArray *gaps;     /* char *: what could not be read, for operators */
-    bool was_refused;    /* one of these, as the account lacks a right */
-    GPtrArray *notes;    /* char *: like gaps, but the forecast is good enough for the gauges */
+    GHashTable *by_name;        /* name to MskTarget */
+    GPtrArray *groups;          /* MskGroup */
+    GPtrArray *eligibilities;   /* MskEligibility */
+    GHashTable *trait_carriers; /* see msk_eligibility_apply_traits() */
+    GPtrArray *findings;        /* MskFinding: none unless msk_survey_load_lapses() has read them */
+    GPtrArray *gaps;            /* char *: what could not be read, for operators */
+    bool was_refused;           /* one of these, as the account lacks a right */
+    GPtrArray *notes; /* char *: like gaps, but the forecast is good enough for the gauges */
 } MskSurvey;
 
 typedef struct {
@@ -94,8 +97,13 @@ MskGroup *msk_survey_add_group(MskSurvey *self, const char *name, MskGroupPolicy
 /** msk_group_add: @instance: (nullable) NULL for a member that is not listed. */
 void msk_group_add(MskGroup *self, const char *uuid, MskInstance *instance, MskTarget *host);
 
+/** msk_survey_add_eligibility: Returns: (owned by @self) msk_eligibility_new() */
+MskEligibility *msk_survey_add_eligibility(MskSurvey *self, char **traits);
+
 /** msk_survey_add_gap: notes that @what is not known, and why. */
 void msk_survey_add_gap(MskSurvey *self, const char *what, const GError *error);
+/** msk_survey_add_note: the same for what the forecast can do without. */
+void msk_survey_add_note(MskSurvey *self, const char *what, const GError *error);
 
 /** msk_survey_apply_records: marks the instances of dead hosts that were given up, are suspects,
  *  or await their start. msk_survey_read() does this for a forecast. */

@@ -439,6 +439,100 @@ test_what_is_left_is_counted_at_the_end(void)
     g_assert_cmpint(g_array_index(verdicts, MskVerdict, 0).most_free_mib, ==, 10);
 }
 
+/* @hosts: a letter for each host: o for outside the aggregate, t for the wrong traits. */
+static const MskEligibility *
+add_eligibility(MskSurvey *survey, const char *hosts)
+{
+    MskEligibility *eligibility = msk_survey_add_eligibility(survey, NULL);
+
+    for (unsigned i = 0; hosts[i] != '\0'; i++) {
+        eligibility->mismatches[i] = hosts[i] == 'o'   ? MSK_OUTSIDE_AGGREGATE
+                                     : hosts[i] == 't' ? MSK_WRONG_TRAITS
+                                                       : 0;
+        eligibility->n_eligible -= hosts[i] != '-' ? 1 : 0;
+        eligibility->has_aggregate |= hosts[i] == 'o';
+    }
+    return eligibility;
+}
+
+static void
+test_aggregates_and_traits(void)
+{
+    static const struct {
+        const char *hosts;
+        int64_t small_mib;
+        int64_t large_mib;
+        const char *plan;
+    } rows[] = {
+        {"--o", 60, 200, "tied>small plain>large"},
+        {"--t", 60, 200, "tied>small plain>large"},
+        {"--o", 50, 200, "tied>large?aggregate plain>large"},
+        {"--o", 50, 100, "tied!no_room plain>large"}, /* a doubt takes no room that is sure */
+        {"--t", 50, 200, "tied!no_room plain>large"},
+        {"-oo", 60, 200, "tied>large?aggregate plain>large"},
+        {"-tt", 60, 200, "tied!traits plain>large"},
+        {"-ot", 60, 200, "tied>small?aggregate plain>large"},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+        MskTarget *failed = add_failed(survey, "f");
+
+        (void) add_host(survey, "small", rows[i].small_mib);
+        (void) add_host(survey, "large", rows[i].large_mib);
+        add_instance(failed, "tied", 60, 1)->eligibility = add_eligibility(survey, rows[i].hosts);
+        (void) add_instance(failed, "plain", 60, 0);
+        assert_plan(survey, rows[i].plan);
+    }
+}
+
+static void
+test_others_give_way_in_an_aggregate(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskTarget *failed = add_failed(survey, "f");
+
+    (void) add_host(survey, "inside", 100);
+    (void) add_host(survey, "outside", 60);
+    (void) add_instance(failed, "plain", 60, 1);
+    add_instance(failed, "tied", 60, 0)->eligibility = add_eligibility(survey, "--o");
+    assert_plan(survey, "plain>outside tied>inside");
+}
+
+static void
+test_a_reserved_host_outside_the_aggregate(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskTarget *failed = add_failed(survey, "f");
+    MskTarget *first = add_reserved(survey, "r1", 200);
+
+    (void) add_reserved(survey, "r2", 200);
+    failed->ways[0] = MSK_WAY_RESERVED;
+    add_instance(failed, "tied", 60, 0)->eligibility = add_eligibility(survey, "-o-");
+    assert_plan(survey, "tied>r2");
+    add_instance(failed, "plain", 60, 0)->eligibility = NULL;
+    assert_plan(survey, "plain>r1 tied>r1?aggregate");
+    first->joins_aggregates = true;
+    assert_plan(survey, "plain>r1 tied>r1");
+}
+
+static void
+test_a_refusal_beats_the_guess(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    MskTarget *failed = add_failed(survey, "f");
+    MskTarget *freed = add_host(survey, "freed", 60);
+
+    (void) add_host(survey, "empty", 100);
+    add_instance(failed, "db", 60, 1)->is_refused = true;
+    (void) add_instance(failed, "web", 70, 0);
+    assert_plan(survey, "db>freed?refused web>empty");
+    g_ptr_array_remove_index(failed->instances, 1);
+    assert_plan(survey, "db>empty?refused");
+    freed->kept = (MskRoomChoice){.instance_uuid = g_strdup("db"), .host = g_strdup("freed")};
+    assert_plan(survey, "db>freed");
+}
+
 int
 main(int argc, char **argv)
 {
@@ -461,5 +555,9 @@ main(int argc, char **argv)
     g_test_add_func("/planner/tolerated", test_tolerated_failures);
     g_test_add_func("/planner/what_is_left_is_counted_at_the_end",
                     test_what_is_left_is_counted_at_the_end);
+    g_test_add_func("/planner/aggregates_and_traits", test_aggregates_and_traits);
+    g_test_add_func("/planner/aggregate_is_spared", test_others_give_way_in_an_aggregate);
+    g_test_add_func("/planner/reserved_outside", test_a_reserved_host_outside_the_aggregate);
+    g_test_add_func("/planner/refusal", test_a_refusal_beats_the_guess);
     return g_test_run();
 }

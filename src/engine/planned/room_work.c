@@ -14,7 +14,7 @@ check_waiting(const MskWork *work, const MskVerdict *verdict, GError **error)
     if (verdict == NULL || verdict->instance->is_leaving) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT, "it has left host %s, or is leaving it",
                     work->host);
-    } else if (verdict->target != NULL) {
+    } else if (msk_verdict_fits(verdict)) {
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "it fits on %s already. Run: masakari-manage recovery retry %s",
                     verdict->target->name, work->host);
@@ -23,7 +23,10 @@ check_waiting(const MskWork *work, const MskVerdict *verdict, GError **error)
 
         g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                     "more room would not bring it back, as %s; see 'masakari-status incidents'",
-                    verdict->reason == MSK_REASON_NO_ROOM ? "it is stopped" : why);
+                    verdict->reason == MSK_REASON_NO_ROOM ||
+                            verdict->reason == MSK_REASON_AGGREGATE_FULL || verdict->was_refused
+                        ? "it is stopped"
+                        : why);
     } else {
         return true;
     }
@@ -96,6 +99,13 @@ make_plan(const MskRecoveryContext *context, const MskWork *wanted, GError **err
     }
     g_autoptr(MskRoomProposal) proposal = msk_room_survey_propose(&survey, search, error);
 
+    if (proposal == NULL && search.waiting->was_refused) {
+        g_prefix_error(
+            error,
+            "Nova has found no valid host for it, so the room on %s does not count. If that room "
+            "is new, run 'masakari-manage recovery retry %s'. Apart from such hosts, ",
+            search.waiting->target->name, wanted->host);
+    }
     return proposal != NULL ? adopt(&survey, wanted, search.waiting->instance, proposal, error)
                             : NULL;
 }
@@ -187,7 +197,7 @@ msk_review_room(const MskRecoveryContext *context, const MskWork *work, char **r
     if (verdict == NULL) {
         return MSK_ROOM_UNNEEDED;
     }
-    if (verdict->target != NULL || verdict->instance->is_leaving) {
+    if (msk_verdict_fits(verdict) || verdict->instance->is_leaving) {
         *ret_text = g_strdup_printf("%s has room now, and waits for its evacuation",
                                     work->choices.room.instance_name);
         return MSK_ROOM_READY;

@@ -73,6 +73,9 @@ explain(const Placing *self, const MskVerdict *verdict)
     if (target != NULL && verdict->reason == MSK_REASON_ANTI_AFFINITY) {
         return g_strdup_printf("%s has a member of its anti-affinity group '%s'", target, group);
     }
+    if (target != NULL && verdict->reason == MSK_REASON_TRAITS) {
+        return g_strdup_printf("its required or forbidden traits rule out %s", target);
+    }
     if (target != NULL && verdict->reason == MSK_REASON_NO_ROOM) {
         return g_strdup_printf("%s has no room for it", target);
     }
@@ -147,6 +150,17 @@ tell_doubts(MskWorkStep *step, const MskVerdict *verdict, const MskTarget *targe
     }
 }
 
+static void
+tell_aggregate(const Placing *self, MskWorkStep *step, const MskVerdict *verdict)
+{
+    g_autofree char *doubt =
+        self->only != NULL
+            ? g_strdup_printf("%s is outside its flavor's aggregate", self->only->name)
+            : msk_verdict_text(verdict);
+
+    msk_step_add_doubt(step, doubt);
+}
+
 /* Without a scheduler, no instance goes where the estimate says that there is no room. */
 static void
 follow_verdict(const Placing *self, const MskVerdict *verdict)
@@ -171,6 +185,9 @@ follow_verdict(const Placing *self, const MskVerdict *verdict)
         if (step->is_steered) {
             step->target = g_strdup((target != NULL ? target : verdict->target)->name);
         }
+    }
+    if (verdict->leaves_aggregate) {
+        tell_aggregate(self, step, verdict);
     }
     if (verdict->target != NULL && step->action == MSK_STEP_MIGRATE) {
         tell_doubts(step, verdict,
@@ -233,7 +250,7 @@ has_doubtful_target(const MskCloud *cloud, const MskTarget *source)
     return false;
 }
 
-/* Returns: whether an instance without a target may now go to further hosts. */
+/* Returns: whether an instance without a likely target may now go to further hosts. */
 static bool
 allow_doubtful_targets(const Placing *self, const GArray *verdicts)
 {
@@ -242,7 +259,8 @@ allow_doubtful_targets(const Placing *self, const GArray *verdicts)
     for (unsigned i = 0; i < verdicts->len; i++) {
         const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
 
-        if (verdict->target == NULL && verdict->instance->avoids_doubtful_targets &&
+        if ((verdict->target == NULL || verdict->leaves_aggregate) &&
+            verdict->instance->avoids_doubtful_targets &&
             has_doubtful_target(&self->survey->cloud, verdict->source)) {
             msk_target_find_instance(verdict->source, verdict->instance->uuid)
                 ->avoids_doubtful_targets = false;

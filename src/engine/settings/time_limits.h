@@ -163,6 +163,8 @@
 
 /* Groups and room only improve a recovery, so it goes on without them after this time. */
 #define MSK_SURVEY_US MSK_SECONDS(15)
+/* The part of that for aggregates and traits, which Nova's scheduler checks anyway. */
+#define MSK_ELIGIBILITY_US MSK_SECONDS(5)
 /* For Cinder's list of encrypted volumes. It leaves doctor most of its 30 s for Nova's lists. */
 #define MSK_VOLUMES_US MSK_SECONDS(10)
 /* Each check for room lists the instances of the failed hosts, and what Placement has free. */

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/*
+ * eligibility: which hosts the extra specs and traits of an instance allow. Instances that ask for
+ * the same share one, so a plan pays one lookup for each host that it checks. Pure.
+ *
+ * Placement always enforces traits. Aggregates count only if the scheduler has the
+ * AggregateInstanceExtraSpecsFilter, and Nova does not tell whether it has. So the planner prefers
+ * the hosts inside, and uses one outside before it leaves an instance down.
+ *
+ * Source: aggregate_instance_extra_specs.py and extra_specs_ops.py in Nova's scheduler/filters.
+ */
+
+#include "engine/plan/planner.h"
+
+typedef enum { MSK_OUTSIDE_AGGREGATE = 1 << 0, MSK_WRONG_TRAITS = 1 << 1 } MskMismatch;
+
+typedef struct MskEligibility {
+    char **traits;       /* (nullable) as in MskServer */
+    bool is_incomplete;  /* it asks for something that is not known of the hosts */
+    bool has_aggregate;  /* that some host is outside of */
+    unsigned n_hosts;    /* that the cloud had when this was made */
+    unsigned n_eligible; /* of those */
+    uint8_t *mismatches; /* MskMismatch bits, by MskTarget.index */
+} MskEligibility;
+
+/** msk_eligibility_new: @traits: (nullable) Returns: (transfer full) one that allows all hosts. */
+MskEligibility *msk_eligibility_new(const MskCloud *cloud, char **traits);
+void msk_eligibility_free(MskEligibility *self);
+
+/**
+ * msk_eligibility_apply_aggregates:
+ * @specs: as MskServer.aggregate_specs.
+ * @aggregates: (nullable) (element-type MskAggregate) NULL if they could not be read.
+ * @hosts: a name to its MskTarget.
+ */
+void msk_eligibility_apply_aggregates(MskEligibility *self, char *const *specs,
+                                      const GPtrArray *aggregates, GHashTable *hosts);
+
+/** msk_eligibility_apply_traits: @carriers: the name of each trait that could be read to the result
+ *  of msk_compute_find_trait(). @hypervisor_id: that of @host. */
+void msk_eligibility_apply_traits(MskEligibility *self, GHashTable *carriers, const MskTarget *host,
+                                  const char *hypervisor_id);
+
+/** msk_mismatches: @self: (nullable) Returns: MskMismatch bits. */
+static inline unsigned
+msk_mismatches(const MskEligibility *self, const MskTarget *host)
+{
+    return self != NULL && host->index < self->n_hosts ? self->mismatches[host->index] : 0;
+}
+
+/** msk_trait_name: @trait: one of MskServer.traits. */
+static inline const char *
+msk_trait_name(const char *trait)
+{
+    return trait[0] == '!' ? trait + 1 : trait;
+}
+
+/** msk_extra_spec_matches: whether one @value of an aggregate satisfies the extra spec @wanted,
+ *  which can begin with an operator, such as ">= 4" or "<or> ssd <or> nvme". */
+bool msk_extra_spec_matches(const char *wanted, const char *value);
