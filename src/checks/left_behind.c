@@ -42,6 +42,10 @@ msk_left_need(const MskLeftInstance *self)
         strstr(self->cause, ": ") != NULL) {
         return MSK_NEEDS_COMMANDS;
     }
+    if (g_str_equal(self->cause, MSK_IS_EXCLUDED) ||
+        g_str_equal(self->cause, MSK_IS_NOT_SELECTED)) {
+        return MSK_NEEDS_OWN_HOST;
+    }
     MskReason reason = reason_of(self->cause);
     MskCause cause = msk_reason_type(reason)->cause;
 

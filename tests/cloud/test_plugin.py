@@ -155,6 +155,7 @@ def test_a_dead_host_is_confirmed_off_with_the_real_client(client, site, ha):
 
 def test_an_excluded_instance_is_evacuated_after_a_question(site, ha):
     guest = site.nova.boot("cmp1", "amphora", metadata={"HA_Exclude": "True"})
+    site.services.options["checks"]["interval"] = 3600
     site.engine()
     site.rest.token = site.services.token("monitor", "monitor", "cmp1")
     site.nova.kill_host("cmp1", ago_s=90)

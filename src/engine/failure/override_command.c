@@ -182,8 +182,7 @@ store_override(MskRecordChange *change, void *data)
     }
     msk_record_change_add_event(change, MSK_EVENT_EXCLUSION_OVERRIDDEN,
                                 MSK_DETAILS("instance", instance->uuid, "name", instance->name,
-                                            "exclusion",
-                                            msk_reason_type(instance->obstacle)->text));
+                                            "cause", msk_reason_type(instance->obstacle)->text));
     /* At once, so that the host is not powered on meanwhile. Its evacuation may still be open. */
     (void) msk_host_recover_again(change, "an operator wants one of its instances evacuated");
     msk_host_record_add_override(host, instance->uuid);

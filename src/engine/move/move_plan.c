@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/move/move_plan.h"
 
+#include "engine/core/move_messages.h"
 #include "engine/core/records.h"
 #include "engine/core/should_run.h"
 #include "engine/move/freezes.h"
@@ -245,7 +246,7 @@ plan_instance(Plan *self, const MskInstance *instance)
 
     (void) g_hash_table_remove(self->last, instance->uuid);
     if (!is_unfinished && msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
-        tell_outage(self->evacuation, instance, before.wish, "it is excluded from evacuations");
+        tell_outage(self->evacuation, instance, before.wish, MSK_IS_EXCLUDED);
         leave(self->evacuation, instance, row, msk_reason_type(instance->obstacle)->text);
     } else if (!is_unfinished && msk_down_find(self->suspects, instance->uuid) != NULL) {
         leave_suspect(self->evacuation, instance, row);
@@ -262,7 +263,7 @@ plan_instance(Plan *self, const MskInstance *instance)
         add_move(self->evacuation, row, instance);
         g_array_index(moves, MskMove, moves->len - 1).is_given_up = is_unwanted;
     } else {
-        const char *reason = "the options of [host_failure] do not select it for an evacuation";
+        const char *reason = MSK_IS_NOT_SELECTED;
 
         tell_outage(self->evacuation, instance, before.wish, reason);
         if (row != NULL && row->status == MSK_MOVE_FAILED) { /* or that move would stay open */

@@ -55,7 +55,7 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
                             NO_TASK, 0},
     [MSK_EVENT_EXCLUSION_OVERRIDDEN] = {"exclusion_overridden",
                                         "{user} asked for instance {instance} to be evacuated from "
-                                        "host {host}, although it was meant to stay: {exclusion}",
+                                        "host {host}, although it was meant to stay: {cause}",
                                         NO_TASK, 0},
     [MSK_EVENT_PAUSED] = {"paused", "{user} paused the recovery of {scope} {until}", NO_TASK, 0},
     [MSK_EVENT_RESUMED] = {"resumed", "{user} resumed the recovery of {scope}", NO_TASK, 0},
