@@ -13,6 +13,7 @@
 typedef struct {
     const MskIncidentView *incident;
     const GArray *parts;
+    bool has_new_need;
     MskIncidentMessage kind;
     GHashTable *outages; /* the uuid of an instance to its last MskOutage */
 } Message;
@@ -293,7 +294,7 @@ summary_of(const Message *self)
     return msk_incident_news_title(self->incident, news, begun->len == 0);
 }
 
-/* The end of a recovery wakes nobody for a need that was announced before. */
+/* A need that was announced before wakes nobody again. */
 static const char *
 level_of(const Message *self)
 {
@@ -302,7 +303,7 @@ level_of(const Message *self)
     unsigned n_harmed =
         counts->lost_disk + counts->n[MSK_AFFECTED_LEFT_DOWN] + counts->n[MSK_AFFECTED_UNKNOWN];
 
-    if (incident->state == MSK_NEEDS_OPERATOR && self->kind != MSK_INCIDENT_UPDATED) {
+    if (self->has_new_need) {
         return "problem";
     }
     return incident->state != MSK_CLOSED || n_harmed > 0 ? "warning" : "info";
@@ -327,7 +328,7 @@ segment_of(const MskIncidentView *incident)
 }
 
 json_t *
-msk_incident_message_new(const MskIncidentView *incident, const GArray *parts,
+msk_incident_message_new(const MskIncidentView *incident, const MskIncidentFacts *facts,
                          MskIncidentMessage kind, const char *id, const char *console_url)
 {
     static const char *const events[] = {[MSK_INCIDENT_BEGAN] = "incident_began",
@@ -340,7 +341,7 @@ msk_incident_message_new(const MskIncidentView *incident, const GArray *parts,
                                        "#/incident?id=", id, NULL);
     json_auto_t *view = msk_incident_brief_json(incident);
     g_autoptr(GHashTable) outages = find_last_outages(incident);
-    const Message message = {incident, parts, kind, outages};
+    const Message message = {incident, facts->parts, facts->has_new_need, kind, outages};
     g_autofree char *summary = summary_of(&message);
     json_t *hosts = json_array();
     json_t *self =

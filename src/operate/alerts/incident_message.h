@@ -6,7 +6,7 @@
 #include "operate/alerts/next_message.h"
 #include "operate/incident/incident.h"
 
-/** msk_incident_message_new: @parts: (element-type MskIncidentPart) with their news.
+/** msk_incident_message_new: @facts: with their news.
  *  @id: as in its first message. Returns: (transfer full) */
-json_t *msk_incident_message_new(const MskIncidentView *incident, const GArray *parts,
+json_t *msk_incident_message_new(const MskIncidentView *incident, const MskIncidentFacts *facts,
                                  MskIncidentMessage kind, const char *id, const char *console_url);

@@ -121,8 +121,8 @@ announce_incidents(const MskMessenger *self, const MskAnnounced *announced, GErr
             msk_next_message(&memory, &facts, announced->now_us / G_USEC_PER_SEC);
 
         if (kind != MSK_NO_MESSAGE) {
-            msk_json_push(messages, msk_incident_message_new(incident, facts.parts, kind, id,
-                                                             self->console_url));
+            msk_json_push(messages,
+                          msk_incident_message_new(incident, &facts, kind, id, self->console_url));
         }
         msk_json_push(memories, msk_incident_memory_json(&memory));
     }

@@ -165,7 +165,8 @@ find_news(MskIncidentMemory *memory, MskIncidentFacts *facts, int64_t now_s)
     memory->seen_s = track(has_news, memory->seen_s, now_s);
     memory->host_seen_s = track(has_host, memory->host_seen_s, now_s);
     memory->instance_seen_s = track(has_instance, memory->instance_seen_s, now_s);
-    memory->need_seen_s = track(has_untold_need(memory, facts->needs), memory->need_seen_s, now_s);
+    facts->has_new_need = has_untold_need(memory, facts->needs);
+    memory->need_seen_s = track(facts->has_new_need, memory->need_seen_s, now_s);
 }
 
 /* ---- what is due ------------------------------------------------------------------------- */

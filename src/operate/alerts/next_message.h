@@ -50,6 +50,6 @@ void msk_incident_memory_clear(MskIncidentMemory *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskIncidentMemory, msk_incident_memory_clear)
 
 /** msk_next_message: @memory: (inout) it notes the result as sent.
- *  @facts: (inout) each part gets its news. */
+ *  @facts: (inout) it gets the news. */
 MskIncidentMessage msk_next_message(MskIncidentMemory *memory, MskIncidentFacts *facts,
                                     int64_t now_s);

@@ -84,6 +84,11 @@ add_host(const Page *self, const json_t *host)
     const json_t *evidence = json_object_get(host, "evidence");
     g_autofree char *next_at = msk_moment_at(host, "next_at");
     g_autofree char *forecast_at = msk_moment_at(host, "forecast_time");
+    g_autofree char *forecast =
+        forecast_at != NULL
+            ? g_strdup_printf("What will become of its instances was last checked on %s.",
+                              forecast_at)
+            : NULL;
 
     g_string_append_c(self->out, '\n');
     msk_append_wrapped(self->out, "", WIDTH, msk_text_at(host, "text"));
@@ -92,7 +97,7 @@ add_host(const Page *self, const json_t *host)
     }
     msk_append_detail(self->out, "next", msk_text_at(host, "next"));
     msk_append_detail(self->out, "when", next_at);
-    msk_append_detail(self->out, "forecast", forecast_at);
+    msk_append_detail(self->out, "forecast", forecast);
     add_details(self, host);
     add_steps(self, json_object_get(host, "steps"));
 }

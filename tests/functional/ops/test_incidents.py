@@ -43,6 +43,7 @@ def test_losses_are_named_before_and_after_an_evacuation():
         assert "1 instance fits on no other host: huge." in page
         assert "2 instances will lose their local disks in the evacuation: web, old." in page
         assert "masakari-manage recovery resume" in page and "gate" not in page
+        assert "forecast What will become of its instances was last checked on" in page
         assert "gate 'paused'" in words(site, "incidents", held["id"], "--details")
         forecast = words(site, "what-if", "cmp1")
         assert "goes on: 3 of 4 instances would come back" in forecast
