@@ -184,11 +184,12 @@ function showModal(element) {
     // Preact calls this before the element is in the document.
     queueMicrotask(() => {
         if (element instanceof HTMLDialogElement && element.isConnected && !element.open) {
-            element.showModal();
-            // On a phone, the focus on an input would scroll past the consequences.
+            // The first element that can have the focus gets it. On a phone, an input would scroll
+            // past the consequences.
             if (matchMedia(PHONE).matches) {
-                element.querySelector("h2")?.focus();
+                element.querySelector("h2")?.setAttribute("tabindex", "-1");
             }
+            element.showModal();
         }
     });
 }
@@ -294,8 +295,7 @@ export function drawDialog() {
     return h("dialog", { key: "dialog", ref: showModal, onClose: closeDialog, "data-phase": phase,
                          onClickCapture: ignoreSecondClick, "aria-labelledby": "dialog-title" },
         form("", () => send(dialog),
-            h("h2", { id: "dialog-title", tabIndex: -1 }, `${command.label}: `,
-              name(subjectOf(action))),
+            h("h2", { id: "dialog-title" }, `${command.label}: `, name(subjectOf(action))),
             h("div", { key: "facts" }, phase !== "done" && phase !== "sending" &&
                 drawFacts(dialog)),
             h("div", { key: "answer", "aria-live": "polite" },

@@ -88,3 +88,4 @@ def test_two_unrelated_failures_overlap(phone):
         phone.wait_dialog("asking")
         assert "will lose the data on local disks: db" in in_view(phone, "dialog .notice")
         assert in_view(phone, "dialog button") == "Back Confirm off"
+        assert phone.browser.run("return document.activeElement.tagName") == "H2"

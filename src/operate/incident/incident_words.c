@@ -266,7 +266,9 @@ append_instances(GString *title, const MskIncidentView *self, const MskIncidentF
         g_string_append_printf(title, "%u instance%s failed", n, plural(n));
         return;
     }
-    g_autofree char *name = msk_name_for_summary(msk_incident_instance_name(one));
+    g_autofree char *plain = g_strdup(msk_incident_instance_name(one));
+    /* A name must not end its own quotes, and a heading is no place for a shell's escapes. */
+    g_autofree char *name = msk_name_for_summary(g_strdelimit(plain, "'", '"'));
 
     g_string_append_printf(title, "%s %s on %s", name,
                            first->entry->failure == MSK_FAILURE_HANG ? "hung" : "crashed",
