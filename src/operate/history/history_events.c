@@ -120,6 +120,20 @@ follow_outage(MskOutage *outage, const MskEvent *event)
     }
 }
 
+/* An instance that an attempt has left on its host is evacuated after all, because of an override
+ * or other options. That is still the same outage, and the same failure of its host.
+ * @outage: (nullable) */
+static void
+resume_outage(const MskHistoryBuilder *self, MskOutage *outage, const MskEvent *event)
+{
+    if (outage != NULL && outage->state == MSK_OUTAGE_IS_LEFT_DOWN &&
+        outage->entry == g_hash_table_lookup(self->host_entries, event->host_uuid)) {
+        msk_history_set_outage_state(outage, MSK_OUTAGE_IS_DOWN);
+        msk_history_set_text(&outage->reason, NULL);
+        outage->end_us = 0;
+    }
+}
+
 /* Returns: (nullable) the entry of the event. */
 static MskHistoryEntry *
 note_instance_event(MskHistoryBuilder *self, const MskEvent *event, const char *uuid)
@@ -130,6 +144,9 @@ note_instance_event(MskHistoryBuilder *self, const MskEvent *event, const char *
     if (event->kind == MSK_EVENT_INSTANCE_DOWN ||
         (outage == NULL && msk_event_get(event, "failure") != NULL)) {
         outage = note_down(self, event, uuid);
+    }
+    if (event->kind == MSK_EVENT_EXCLUSION_OVERRIDDEN || event->kind == MSK_EVENT_MOVE_STARTED) {
+        resume_outage(self, outage, event);
     }
     if (outage != NULL && outage->state == MSK_OUTAGE_IS_DOWN) {
         follow_outage(outage, event);

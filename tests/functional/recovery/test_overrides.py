@@ -54,5 +54,7 @@ def test_an_operator_has_instances_evacuated_that_wait_for_their_host(site):
 
     done(site.services, "instance evacuate cache --yes")
     wait_until(lambda: instances(site)["cache"]["state"] == "back", 60, "the evacuation", 0.3)
+    failure, = ops(site).get("outages")["failures"]
+    assert [one["result"] for one in failure["instances"]] == ["back", "back"]
     kinds = [one["kind"] for one in ops(site).get("events")["events"]]
     assert kinds.count("exclusion_overridden") == 2
