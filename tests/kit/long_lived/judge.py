@@ -222,9 +222,10 @@ class Judge:
     # -- 4. Does the runbook lead back to green?
 
     def _unexpected(self, items: list[Json]) -> list[Json]:
-        """Those that are not about the instance that waits for ever, or about its host."""
+        """Those that are not about the instance that waits for ever, its host or its segment's
+        lack of room."""
         waiting = self._site.waiting
-        names = [*waiting, self._cloud.servers[waiting.instance].name] if waiting else []
+        names = [*waiting, self._cloud.servers[waiting.instance].name, "no_room"] if waiting else []
         return [one for one in items
                 if not any(re.search(rf"\b{name}\b", json.dumps(one)) for name in names)]
 
