@@ -158,6 +158,15 @@ add_needs(json_t *needs, const MskIncidentHost *host)
     }
 }
 
+static bool
+awaits_forecast(const MskIncidentHost *host)
+{
+    const MskHostRecord *record = host->record;
+
+    return record->state == MSK_HOST_EVACUATING &&
+           host->forecast_us < msk_to_wall(record->since, record->ahead_us).wall_us;
+}
+
 /* ---- the incident ------------------------------------------------------------------------ */
 
 unsigned
@@ -191,6 +200,7 @@ msk_incident_facts(const MskIncidentView *incident)
         }
         if (host->state == MSK_NEEDS_OPERATOR) {
             add_needs(self.needs, host);
+            self.awaits_forecast |= host->is_current && awaits_forecast(host);
         }
     }
     return self;

@@ -46,7 +46,8 @@ typedef struct {
     /* An object with a key for each thing that an operator has to do. Its value is true, or the
      * second in which a host is powered off unless somebody acts. */
     json_t *needs;
-    bool has_new_need; /* set with the news of the parts */
+    bool awaits_forecast; /* instances are left on a host, and a proposal for room may follow */
+    bool has_new_need;    /* set with the news of the parts */
 } MskIncidentFacts;
 
 /** msk_incident_facts_new: Returns: without parts and needs. */

@@ -5,7 +5,7 @@
 
 enum {
     GATHER_S = 2,     /* for the other hosts of a rack, and for a state that passes */
-    COUNT_S = 5,      /* the longest wait for the list of a host's instances */
+    COUNT_S = 5,      /* the longest wait for the list of a host's instances, or its forecast */
     HEARTBEAT_S = 20, /* the same for a host's storage heartbeat */
     RESTART_S = 8,    /* an instance that is back by then gets one message */
     QUIET_S = 60,     /* a failure within this time would continue the incident */
@@ -171,12 +171,18 @@ find_news(MskIncidentMemory *memory, MskIncidentFacts *facts, int64_t now_s)
 
 /* ---- what is due ------------------------------------------------------------------------- */
 
+static int64_t
+wait_for_need_s(const MskIncidentFacts *facts)
+{
+    return facts->awaits_forecast ? COUNT_S : GATHER_S;
+}
+
 /* Returns: how long the message about the new failures of hosts waits for what it has to say. */
 static int64_t
 wait_for_hosts_s(const MskIncidentMemory *memory, const MskIncidentFacts *facts)
 {
     bool has_need = memory->need_seen_s != 0;
-    int64_t wait_s = has_need ? GATHER_S : 0;
+    int64_t wait_s = has_need ? wait_for_need_s(facts) : 0;
 
     for (unsigned i = 0; i < facts->parts->len; i++) {
         const MskIncidentPart *part = part_at(facts, i);
@@ -230,7 +236,8 @@ is_power_off_near(const MskIncidentMemory *memory, json_t *needs, int64_t now_s)
 static bool
 is_need_due(const MskIncidentMemory *memory, const MskIncidentFacts *facts, int64_t now_s)
 {
-    return memory->need_seen_s != 0 && has_passed(memory->need_seen_s, GATHER_S, now_s) &&
+    return memory->need_seen_s != 0 &&
+           has_passed(memory->need_seen_s, wait_for_need_s(facts), now_s) &&
            (has_passed(memory->need_sent_s, WINDOW_S, now_s) ||
             is_power_off_near(memory, facts->needs, now_s));
 }

@@ -71,12 +71,12 @@ static const Case cases[] = {
     {"a-need-returns-after-no-action", "0:aA 200:ab 230:abA", "began@2 began@202 needs@232"},
 };
 
-static MskIncidentPart *
-find_or_add(MskIncidentFacts *facts, char name)
+static void
+add_part(MskIncidentFacts *facts, char name)
 {
     for (unsigned i = 0; i < facts->parts->len; i++) {
         if (g_array_index(facts->parts, MskIncidentPart, i).key[0] == name) {
-            return &g_array_index(facts->parts, MskIncidentPart, i);
+            return;
         }
     }
     MskIncidentPart part = {.key = g_strnfill(1, name),
@@ -86,7 +86,6 @@ find_or_add(MskIncidentFacts *facts, char name)
                             .end_s = 1};
 
     g_array_append_val(facts->parts, part);
-    return &g_array_index(facts->parts, MskIncidentPart, facts->parts->len - 1);
 }
 
 static bool
@@ -122,8 +121,10 @@ apply(MskIncidentFacts *facts, const char *state, int64_t since_s, int64_t now_s
     for (const char *at = state; *at != '\0'; at++) {
         const char key[] = {*at, '\0'};
 
-        if (g_ascii_islower(*at) || *at == '~') {
-            (void) find_or_add(facts, *at == '~' ? 'w' : *at); /* it is set below */
+        if (g_ascii_islower(*at)) {
+            add_part(facts, *at);
+        } else if (*at == '~') {
+            add_part(facts, 'w');
         } else if (g_ascii_isupper(*at)) {
             json_t *value = *at == 'P' ? json_integer(EPOCH_S + 200) : json_true();
 

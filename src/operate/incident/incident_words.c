@@ -122,6 +122,9 @@ tell_missing(const MskIncidentHost *self)
                    ": it does not answer, but its cluster still sees it, so its instances "
                    "are probably working.";
     }
+    if (record->state == MSK_HOST_DOWN && self->counts.n[MSK_AFFECTED_DOWN] > 0) {
+        return "has failed, and is not up again yet.";
+    }
     if (record->state == MSK_HOST_DOWN || msk_host_record_awaits_boot(record)) {
         return record->wish.maintenance ? "was evacuated, and is on maintenance."
                                         : "was evacuated, and is not up again yet.";
