@@ -89,8 +89,13 @@ resume(G_GNUC_UNUSED const Step *step)
 }
 
 static Outcome
-end_maintenance(const Step *step)
+take_back(const Step *step)
 {
+    g_autoptr(MskHostRecord) record = sim_host_status(step->host->name);
+
+    if (msk_host_record_shown_state(record) == MSK_HOST_IN_SERVICE) {
+        return DOES_NOT_APPLY; /* auto_return has done that since the message */
+    }
     sim_hold(step->host, SIM_HOLD_MAINTENANCE, false);
     return outcome_of(sim_return(step->host));
 }
@@ -118,7 +123,7 @@ static const struct {
     {"Make sure that the host is off.", confirm_off},
     {"Repair the management network.", repair_network},
     {"Resume recovery.", resume},
-    {"Return to service.", end_maintenance},
+    {"Return to service.", take_back},
     {"Make room.", make_room},
 };
 
