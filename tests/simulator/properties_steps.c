@@ -26,10 +26,15 @@ typedef struct {
 
 /* ---- the steps --------------------------------------------------------------------------- */
 
+/* In a history, auto_return or the operator of sim_attend() may have been quicker. */
 static Outcome
 outcome_of(bool is_accepted)
 {
-    return is_accepted ? DONE : REFUSED;
+    if (is_accepted) {
+        return DONE;
+    }
+    return cloud.is_history && strstr(sim_last_refusal(), "already") != NULL ? DOES_NOT_APPLY
+                                                                             : REFUSED;
 }
 
 static Outcome
@@ -91,11 +96,6 @@ resume(G_GNUC_UNUSED const Step *step)
 static Outcome
 take_back(const Step *step)
 {
-    g_autoptr(MskHostRecord) record = sim_host_status(step->host->name);
-
-    if (msk_host_record_shown_state(record) == MSK_HOST_IN_SERVICE) {
-        return DOES_NOT_APPLY; /* auto_return has done that since the message */
-    }
     sim_hold(step->host, SIM_HOLD_MAINTENANCE, false);
     return outcome_of(sim_return(step->host));
 }
