@@ -27,6 +27,7 @@ typedef struct {
     /* The truth. */
     const SimHost *place; /* where it ran last */
     bool is_down;
+    bool is_right;
     int64_t known_us; /* since when the engines can know that, and can work; 0: they cannot */
     int64_t tell_within_us;
 
@@ -181,7 +182,7 @@ is_in_trouble(const SimHost *host)
 static void
 check_end_is_told(const SimServer *server, const Watched *self)
 {
-    if (!is_end_due(self) || !sim_is_right(server)) {
+    if (!is_end_due(self) || !self->is_right) {
         return;
     }
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
@@ -365,7 +366,8 @@ check_message(const SimMessage *message)
 static void
 follow(const SimServer *server, Watched *self)
 {
-    if (self->is_down != is_down(server) || !sim_can_engines_work()) {
+    if (self->is_down != is_down(server) || self->is_right != sim_is_right(server) ||
+        !sim_can_engines_work()) {
         calm_us = sim_now_us();
     }
     /* The operator expects no further word on it, so its next failure is news. */
@@ -373,6 +375,7 @@ follow(const SimServer *server, Watched *self)
         self->told_down = NULL;
     }
     self->is_down = is_down(server);
+    self->is_right = sim_is_right(server);
     self->place = self->place == NULL ? server->host : self->place;
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         self->place = (server->copies & 1u << i) != 0 ? &cloud.hosts[i] : self->place;

@@ -71,6 +71,7 @@ part_of(const MskIncidentHost *host, const MskHistoryEntry *entry)
         .start_s = entry->start_us / G_USEC_PER_SEC,
         .end_s = entry->end_us / G_USEC_PER_SEC,
         .progress_s = find_last_return_us(entry) / G_USEC_PER_SEC,
+        .n_back = is_of_instance ? 0 : host->counts.n[MSK_AFFECTED_BACK],
         .n_outages = entry->outages->len,
         .is_uncounted = is_open && host->counts.hosts_not_counted > 0,
         .may_be_isolated = is_open && host->may_be_isolated,

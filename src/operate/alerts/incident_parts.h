@@ -27,6 +27,7 @@ typedef struct {
     int64_t end_s;      /* 0 while anything waits */
     int64_t progress_s; /* when the last of its instances so far came back; or 0 */
     unsigned n_outages;
+    unsigned n_back;      /* of the instances of its host */
     bool is_uncounted;    /* the instances of its host are not known yet */
     bool may_be_isolated; /* in a moment it is known whether the host has failed at all */
     bool is_recovering;   /* it has not ended, and needs no operator */

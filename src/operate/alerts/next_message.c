@@ -57,7 +57,7 @@ typedef struct {
     bool exists;
     json_int_t end_s;
     json_int_t n_outages; /* or UNCOUNTED */
-    json_int_t progress_s;
+    json_int_t n_back;
 } Told;
 
 /* Release 0.6.0 has stored only "true". */
@@ -76,7 +76,7 @@ remember(MskIncidentMemory *memory, const MskIncidentPart *part, Told told)
 {
     told.n_outages = part->is_uncounted ? UNCOUNTED : (json_int_t) part->n_outages;
     msk_json_put(memory->told, part->key,
-                 json_pack("[I, I, I]", told.end_s, told.n_outages, told.progress_s));
+                 json_pack("[I, I, I]", told.end_s, told.n_outages, told.n_back));
 }
 
 /* ---- what is new ------------------------------------------------------------------------- */
@@ -99,8 +99,8 @@ news_of(const MskIncidentPart *part, Told told)
         if (!was_open || has_grown) {
             return MSK_NEWS_OF_FAILURE;
         }
-        return !part->is_recovering && part->progress_s > told.progress_s ? MSK_NEWS_OF_PROGRESS
-                                                                          : MSK_NO_NEWS;
+        return !part->is_recovering && part->n_back > told.n_back ? MSK_NEWS_OF_PROGRESS
+                                                                  : MSK_NO_NEWS;
     }
     if (was_open) {
         return MSK_NEWS_OF_END;
@@ -337,7 +337,7 @@ note_sent(MskIncidentMemory *memory, const MskIncidentFacts *facts, MskIncidentM
     for (unsigned i = 0; i < facts->parts->len; i++) {
         const MskIncidentPart *part = part_at(facts, i);
 
-        remember(memory, part, (Told){.end_s = part->end_s, .progress_s = part->progress_s});
+        remember(memory, part, (Told){.end_s = part->end_s, .n_back = part->n_back});
         if (part->kind == MSK_PART_INSTANCE && part->news != MSK_NO_NEWS) {
             memory->series_s = now_s;
         }

@@ -111,6 +111,7 @@ apply_to_part(MskIncidentPart *part, const char *state, int64_t since_s, int64_t
     part->is_uncounted = has(state, '?');
     part->may_be_isolated = has(state, '%');
     part->n_outages = has(state, '+') && name == state[0] ? 2 : 1;
+    part->n_back = has(state, '*') ? 1 : 0;
     part->progress_s = has(state, '*') ? since_s : 0;
 }
 
