@@ -120,7 +120,8 @@ interface Summary {
     needs: Need[];
     needs_total: number;
     protection: { state: "protected" | "not_verified" | "partial" | "unprotected" | "unknown";
-                  text: string; protected: number; time: Time | null };
+                  text: string; protected: number; time: Time | null; instances: number;
+                  restarted_after_crash: number };
     findings: Record<Level | "acknowledged", number>;
     states: Record<HostState, number>;
     shown_states: Record<HostState | "isolated", number>;

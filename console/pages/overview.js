@@ -98,9 +98,20 @@ const PROTECTION = { protected: ["done", "Yes"], not_verified: ["ignored", "Not 
                      partial: ["held", "Partly"], unprotected: ["failed", "No"],
                      unknown: ["ignored", "Unknown"] };
 
+/**
+ * The state covers crashes only for the instances that are marked for a restart.
+ * @param {Summary["protection"]} protection @returns {[Tone, string]}
+ */
+function judgeProtection({ state, instances, restarted_after_crash: nRestarted }) {
+    if (state !== "protected" || nRestarted === instances) {
+        return PROTECTION[state];
+    }
+    return nRestarted === 0 ? ["held", "Host failures only"] : ["done", "Against host failures"];
+}
+
 /** @param {Summary} summary @returns {Answer} */
 export function howProtected({ protection, down }) {
-    const [tone, answer] = PROTECTION[protection.state];
+    const [tone, answer] = judgeProtection(protection);
 
     if (protection.state === "protected" && protection.protected === 0) {
         return { tone: "ignored", answer: "No instance", text: "None is on a host in service." };

@@ -321,6 +321,37 @@ tell_protection(const MskCheckRun *run, const GArray *verdicts, GPtrArray *findi
     }
 }
 
+/* Restarting only marked instances is a choice of the site, so this is no finding. */
+static void
+tell_survivors(const MskCheckRun *run, const GArray *verdicts, GPtrArray *findings)
+{
+    unsigned n_evacuated = 0;
+    unsigned n_restarted = 0;
+    unsigned n_not_marked = 0;
+
+    if (verdicts->len == 0 || run->engine == NULL || msk_is_read_only()) {
+        return;
+    }
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        const MskVerdict *one = &g_array_index(verdicts, MskVerdict, i);
+
+        n_evacuated += msk_verdict_protection(*one, false).fate == MSK_FATE_RECOVERED;
+        n_restarted +=
+            msk_instance_is_restartable(one->instance) && msk_host_restarts_instances(one->source);
+        n_not_marked += !one->instance->is_restarted;
+    }
+    g_autofree char *advice = msk_marking_advice(n_not_marked, run->engine->ha_enabled_key);
+    g_autofree char *text = g_strdup_printf(
+        "%u of %u instances come back after a host failure, and %u after a crash%s%s", n_evacuated,
+        verdicts->len, n_restarted, n_not_marked > 0 ? ". " : "", n_not_marked > 0 ? advice : "");
+
+    if (is_in_doubt(run) || may_any_be_down(&run->facts, verdicts)) {
+        msk_found_skipped(findings, "coverage", "not verified: %s", text);
+    } else {
+        msk_found_ok(findings, "coverage", "%s", text);
+    }
+}
+
 static void
 tell_bad_metadata(const GArray *verdicts, GPtrArray *findings)
 {
@@ -553,6 +584,7 @@ msk_check_forecast(MskCheck *self)
     /* After the forecast, so that a lapse hides nothing that has to be repaired as well. */
     msk_survey_apply_findings(survey, others);
     tell_protection(run, verdicts, self->findings);
+    tell_survivors(run, verdicts, self->findings);
     tell_bad_metadata(verdicts, self->findings);
     tell_near_misses(verdicts, self->findings);
     if (run->site->has_inventory || msk_check_has(self, run->facts.hypervisors)) {

@@ -788,6 +788,21 @@ offer_for_suspect(GPtrArray *steps, const MskInstanceRecord *record, const char 
     step->is_dangerous = true;
 }
 
+void
+msk_next_steps_add_left_down(GPtrArray *steps, const char *uuid, const char *name)
+{
+    g_autofree char *shown = msk_quoted(name != NULL ? name : uuid);
+    g_autofree char *how = g_strdup_printf(
+        "The engine does not restart it. If it should run, use 'openstack server reboot --hard "
+        "%s', or on plain KVM hosts 'masakari-manage instance start %s'.",
+        uuid, uuid);
+
+    add_work_by_hand(steps, "Start the instance", how);
+    add_step(steps, ALTERNATIVE, msk_remedy(MSK_DO_GIVE_UP, uuid), "If the instance need not run.")
+        ->consequences =
+        g_strdup_printf("%s stays down, and no longer keeps its incident open.", shown);
+}
+
 GPtrArray *
 msk_next_steps_of_instance(const MskInstanceRecord *record, const MskHostRecord *host,
                            const char *name)

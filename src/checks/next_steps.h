@@ -58,6 +58,10 @@ GPtrArray *msk_next_steps(const MskStepFacts *facts);
 GPtrArray *msk_next_steps_of_instance(const MskInstanceRecord *record, const MskHostRecord *host,
                                       const char *name);
 
+/** msk_next_steps_add_left_down: for an instance that the options do not restart. @name: (nullable)
+ */
+void msk_next_steps_add_left_down(GPtrArray *steps, const char *uuid, const char *name);
+
 /** msk_next_steps_add_room: adds the proposal of an instance that is not the first of its host. */
 void msk_next_steps_add_room(GPtrArray *steps, const MskStepFacts *facts,
                              const MskListedInstance *instance);

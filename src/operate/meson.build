@@ -3,6 +3,7 @@ operate_views = files(
   'assess/assessment.c',
   'assess/remote_segments.c',
   'history/history.c',
+  'history/history_boots.c',
   'history/history_entries.c',
   'history/history_events.c',
   'history/history_records.c',

@@ -146,14 +146,13 @@ has_name(MskStore *store, MskInstanceNames *names, const MskInstanceRecord *reco
            g_strcmp0(msk_instance_names_find(names, record->uuid, host->name), name) == 0;
 }
 
-GPtrArray *
-msk_find_down(MskStore *store, MskInstanceNames *names, const char *name, GError **error)
+/* @all: (transfer full) (element-type MskInstanceRecord) */
+static GPtrArray *
+keep_named(MskStore *store, MskInstanceNames *names, GPtrArray *all, const char *name,
+           GError **error)
 {
-    g_autoptr(GPtrArray) records = NULL;
+    g_autoptr(GPtrArray) records = all;
 
-    if (msk_store_down_list(store, NULL, &records, error) != MSK_STORE_DONE) {
-        return NULL;
-    }
     for (unsigned i = records->len; i > 0; i--) {
         if (!has_name(store, names, g_ptr_array_index(records, i - 1), name)) {
             g_ptr_array_remove_index(records, i - 1);
@@ -174,6 +173,30 @@ msk_find_down(MskStore *store, MskInstanceNames *names, const char *name, GError
         }
     }
     return g_steal_pointer(&records);
+}
+
+GPtrArray *
+msk_find_down(MskStore *store, MskInstanceNames *names, const char *name, GError **error)
+{
+    GPtrArray *records = NULL;
+
+    return msk_store_down_list(store, NULL, &records, error) == MSK_STORE_DONE
+               ? keep_named(store, names, records, name, error)
+               : NULL;
+}
+
+GPtrArray *
+msk_find_down_or_left(MskStore *store, MskInstanceNames *names, const char *name, GError **error)
+{
+    g_autoptr(GPtrArray) records = NULL;
+    GPtrArray *left = NULL;
+
+    if (msk_store_down_list(store, NULL, &records, error) != MSK_STORE_DONE ||
+        msk_store_left_down(store, &left, error) != MSK_STORE_DONE) {
+        return NULL;
+    }
+    g_ptr_array_extend_and_steal(records, left);
+    return keep_named(store, names, g_steal_pointer(&records), name, error);
 }
 
 /* Returns: (nullable) (transfer full) (element-type char*) */

@@ -35,6 +35,9 @@ MskSegment *msk_find_segment(MskStore *store, const char *name, GError **error);
  */
 GPtrArray *msk_find_down(MskStore *store, MskInstanceNames *names, const char *name,
                          GError **error);
+/** msk_find_down_or_left: the same, with the instances that the options have left down. */
+GPtrArray *msk_find_down_or_left(MskStore *store, MskInstanceNames *names, const char *name,
+                                 GError **error);
 
 /** msk_find_machine: a host, or else a machine outside the segments that a finding, an
  *  acknowledgement or a check-in names. Returns: (nullable) (transfer full) its

@@ -94,3 +94,13 @@ foreach prefix, backend : {'': [], 'libvirt-': ['--libvirt']}
       protocol: 'tap', env: test_env, suite: 'full-length', timeout: 900)
   endforeach
 endforeach
+
+# The views that query Nova or libvirt get the simulated ones.
+promises = executable('test-promises', 'test-promises.c', link_with: simulation,
+  link_args: wrapped + ['-Wl,--wrap=msk_compute_new'], dependencies: operate_dep)
+foreach prefix, backend : {'': [], 'libvirt-': ['--libvirt']}
+  test(prefix + 'promises', promises, args: backend + ['--clouds=4'],
+    protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+  test('more-' + prefix + 'promises', promises, args: backend + ['--seed=5', '--clouds=12'],
+    protocol: 'tap', env: test_env, suite: 'full-length', timeout: 900)
+endforeach

@@ -399,7 +399,7 @@ check_event(const MskEvent *event)
             sim_fail_in(SIM_GRADE_FIRST, "%s is reported as back, and has not run since it failed",
                         server->uuid);
         }
-        server->late_move_at_us = event->at_us;
+        server->late_move_at_us = msk_event_time(event, "running_us");
         return;
     }
     if (is_back || is_moved || event->kind == MSK_EVENT_LEFT_OFF ||

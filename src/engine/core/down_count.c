@@ -118,8 +118,9 @@ add_stranded(MskDownList *self, const MskHostRecord *host, const char *uuid)
 
     if (!msk_host_is_alive(host)) {
         down.kind = MSK_DOWN_HOST_MISSING;
+        down.is_isolated = down.condition == MSK_IS_UNREACHABLE && msk_host_is_isolated(host);
         down.text = down.condition != MSK_IS_UNREACHABLE ? "its host is missing"
-                    : msk_host_is_isolated(host)
+                    : down.is_isolated
                         ? "its host is isolated, so it is probably still running"
                         : "its host is missing but has power, so it may still be running";
         add(self, down);
@@ -433,6 +434,7 @@ msk_down_totals_add(MskDownTotals *self, const MskDownHost *host)
 
         self->n[one->condition]++;
         self->n_crashed += one->kind == MSK_DOWN_CRASHED;
+        self->n_isolated += one->is_isolated;
     }
     self->n_all += host->instances->len;
     self->n_uncounted_hosts += host->is_uncounted;

@@ -24,7 +24,7 @@ typedef enum {
     MSK_N_DOWN_KINDS, /* keep last */
 } MskDownKind;
 
-/* "instances_down" and the gauges count all three. */
+/* "instances_down" counts all three. So do the gauges, but for the instances of isolated hosts. */
 typedef enum {
     MSK_IS_DOWN,
     MSK_IS_UNREACHABLE, /* its host is missing but has power, so it may still run */
@@ -40,6 +40,7 @@ typedef struct {
     const char *text;                /* why, for operators */
     const MskInstanceRecord *record; /* (nullable) */
     bool waits_for_other;            /* by the start order; the text says for which */
+    bool is_isolated;                /* it is unreachable, and there is evidence that it works */
 } MskDownInstance;
 
 /* A host that strands instances, or has records of some. */
@@ -85,6 +86,7 @@ typedef struct {
     unsigned n_all;
     unsigned n[MSK_N_CONDITIONS];
     unsigned n_crashed;
+    unsigned n_isolated;
     unsigned n_uncounted_hosts;
     unsigned n_powered_hosts; /* of these, the ones whose instances are only unreachable */
     unsigned n_estimated;

@@ -29,6 +29,7 @@ enum {
     HOST_STATE,
     CONDITION,
     DOWN_ON_HOST,
+    ISOLATED_ON_HOST,
     FINDING,
     FINDINGS,
     STALE_COPIES,
@@ -37,6 +38,8 @@ enum {
     UNPROTECTED,
     UNPROTECTED_ON_HOST,
     UNCERTAIN,
+    PROTECTED,
+    NOT_MARKED,
     FORECAST,
     RUNNING,
     DEPTH,
@@ -129,6 +132,10 @@ const MskMetricFamily msk_engine_metrics[] = {
                       .type = MSK_METRIC_GAUGE,
                       .help = "Instances of a host that should run and are down, by state",
                       .labels = {"host", "segment", "state"}},
+    [ISOLATED_ON_HOST] = {.name = "masakari_host_instances_isolated",
+                          .type = MSK_METRIC_GAUGE,
+                          .help = "Instances of an isolated host, which are probably working",
+                          .labels = {"host", "segment"}},
     [FINDING] = {.name = "masakari_finding",
                  .type = MSK_METRIC_GAUGE,
                  .help = "1 for each finding that is open",
@@ -164,6 +171,13 @@ const MskMetricFamily msk_engine_metrics[] = {
                    .type = MSK_METRIC_GAUGE,
                    .help = "Instances that might stay down if their host failed, by reason",
                    .labels = {"reason"}},
+    [PROTECTED] = {.name = "masakari_instances_protected",
+                   .type = MSK_METRIC_GAUGE,
+                   .help = "Instances that would come back after a host failure, or after a crash",
+                   .labels = {"against"}},
+    [NOT_MARKED] = {.name = "masakari_instances_not_marked",
+                    .type = MSK_METRIC_GAUGE,
+                    .help = "Instances that the options do not restart after a crash"},
     [FORECAST] = {.name = "masakari_forecast_time_seconds",
                   .type = MSK_METRIC_GAUGE,
                   .help =
@@ -382,6 +396,14 @@ msk_engine_count_unprotected(const GArray *hosts)
 }
 
 void
+msk_engine_count_protected(MskProtected sum)
+{
+    msk_metric_set(&msk_engine_metrics[PROTECTED], sum.n_evacuated, "host_failure", NULL);
+    msk_metric_set(&msk_engine_metrics[PROTECTED], sum.n_restarted, "crash", NULL);
+    msk_metric_set(&msk_engine_metrics[NOT_MARKED], sum.n_not_marked, NULL, NULL);
+}
+
+void
 msk_engine_count_forecast(void)
 {
     msk_metric_forget(&msk_engine_metrics[TOLERATED]);
@@ -426,6 +448,29 @@ msk_engine_count_down(const MskHostOverview *overview)
     msk_metric_add(&msk_engine_metrics[STALE_COPIES], 0, NULL, NULL);
 }
 
+static void
+count_isolated(const MskDownList *down, GHashTable *hosts)
+{
+    g_autoptr(GArray) rows = g_array_new(FALSE, FALSE, sizeof(MskMetricRow));
+    GHashTableIter iter;
+    void *uuid = NULL;
+    void *value = NULL;
+
+    g_hash_table_iter_init(&iter, down->hosts);
+    while (g_hash_table_iter_next(&iter, &uuid, &value)) {
+        const MskHost *host = g_hash_table_lookup(hosts, uuid);
+        MskDownTotals totals = {0};
+
+        msk_down_totals_add(&totals, value);
+        if (host != NULL && totals.n_isolated > 0) {
+            MskMetricRow row = row_of(host, NULL, totals.n_isolated);
+
+            g_array_append_val(rows, row);
+        }
+    }
+    msk_metric_replace(&msk_engine_metrics[ISOLATED_ON_HOST], rows);
+}
+
 void
 msk_engine_count_instances(const MskDownList *down, GHashTable *hosts)
 {
@@ -448,6 +493,9 @@ msk_engine_count_instances(const MskDownList *down, GHashTable *hosts)
         MskHost *host = g_hash_table_lookup(hosts, instance->host_uuid);
         unsigned *counts = g_hash_table_lookup(by_host, host);
 
+        if (instance->is_isolated) {
+            continue;
+        }
         g_array_index(kinds, MskMetricRow, instance->kind).value++;
         if (host == NULL) {
             continue; /* it was removed a moment ago */
@@ -471,6 +519,7 @@ msk_engine_count_instances(const MskDownList *down, GHashTable *hosts)
     }
     msk_metric_replace(&msk_engine_metrics[DOWN], kinds);
     msk_metric_replace(&msk_engine_metrics[DOWN_ON_HOST], rows);
+    count_isolated(down, hosts);
 }
 
 static void

@@ -66,6 +66,14 @@ typedef struct {
 
 /** msk_engine_count_unprotected: @hosts: (element-type MskUnprotected) */
 void msk_engine_count_unprotected(const GArray *hosts);
+
+typedef struct {
+    unsigned n_evacuated;  /* after the failure of their host */
+    unsigned n_restarted;  /* after a crash */
+    unsigned n_not_marked; /* for that restart */
+} MskProtected;
+
+void msk_engine_count_protected(MskProtected sum);
 /** msk_engine_count_forecast: a new forecast was made; it has no segments yet. */
 void msk_engine_count_forecast(void);
 /** msk_engine_count_tolerated: adds a segment to that forecast. */

@@ -45,24 +45,50 @@ add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
     return msk_note_silent_wait(record, self->check) || has_changed || joins_storm;
 }
 
+/* Returns: 0 if nothing is known. */
+static MskRecordTime
+find_last_heard(const MskHostRecord *record, const MskLifeCheck *check)
+{
+    const MskLife *life = &check->life;
+    MskRecordTime at = msk_life_check_last_heard(check);
+
+    /* An engine that has started since then only knows for how long it has heard nothing, but the
+     * check-ins are stored. Nova's time stamp tells if they have ended before the host did. */
+    if (at.us == 0 && check->contact.interval_us != 0) {
+        at = life->stamp_age_us != 0 ? msk_time_add(check->now, -life->stamp_age_us)
+                                     : check->contact.seen_at;
+    } else if (at.us == 0 && life->silent_since_us != 0) {
+        at = msk_time_add(check->now, life->silent_since_us - check->read_at.mono_us);
+    }
+    return at.us == 0 ? at
+                      : msk_later_of(msk_later_of(at, record->evidence.alive_at),
+                                     msk_later_of(check->contact.seen_at, check->monitor_at));
+}
+
 void
 msk_note_last_heard(MskRecordChange *change, const MskLifeCheck *check)
 {
-    const MskHostRecord *record = change->host;
-    MskRecordTime at = msk_life_check_last_heard(check);
+    MskRecordTime at = find_last_heard(change->host, check);
 
-    /* An engine that has started since then only knows for how long it has heard nothing. */
-    if (at.us == 0 && check->life.silent_since_us != 0) {
-        at = msk_time_add(check->now, check->life.silent_since_us - check->read_at.mono_us);
-    }
-    if (at.us == 0) {
-        return;
-    }
-    at = msk_later_of(msk_later_of(at, record->evidence.alive_at),
-                      msk_later_of(check->contact.seen_at, check->monitor_at));
-    for (unsigned i = 0; i < change->events->len; i++) {
+    for (unsigned i = 0; at.us != 0 && i < change->events->len; i++) {
         msk_event_set_time(g_ptr_array_index(change->events, i), "heard_us",
-                           msk_to_wall(at, record->ahead_us).wall_us);
+                           msk_to_wall(at, change->host->ahead_us).wall_us);
+    }
+}
+
+void
+msk_note_late_report(MskRecordChange *change, const MskLifeCheck *check)
+{
+    const MskHostRecord *record = change->host;
+    MskRecordTime at = find_last_heard(record, check);
+
+    /* A heartbeat is only seen at the next poll. */
+    if (check->life.alive_after_us != 0) {
+        at = msk_later_of(
+            at, msk_time_add(check->now, check->life.silent_since_us - check->read_at.mono_us));
+    }
+    if (msk_age_us(at, record->evidence.missing_since) > MSK_NOVA_DOWN_US) {
+        msk_note_last_heard(change, check);
     }
 }
 

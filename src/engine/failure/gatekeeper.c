@@ -188,6 +188,7 @@ give_up(MskKeeper *self, const MskGateAnswer *answer)
 
 typedef struct {
     const MskHostRecord *seen;
+    const MskLifeCheck *check;
     const char *cause;
     bool is_stored;
 } Opening;
@@ -206,6 +207,7 @@ store_opening(MskRecordChange *change, void *data)
                          !msk_is_later(opening->seen->evidence.proof_at, record->evidence.proof_at);
     if (opening->is_stored) {
         (void) msk_host_apply(change, MSK_INPUT_OFF, opening->cause); /* a later attempt is there */
+        msk_note_late_report(change, opening->check);
         msk_host_set_wait(record, MSK_WAIT_NONE, NULL, (MskWallTime){0});
         record->evidence.off_at = change->now;
         record->wish.fence = MSK_FENCE_BY_RULES;
@@ -306,7 +308,7 @@ pass(MskKeeper *self)
         g_free(cause);
         cause = answer->reason;
     }
-    Opening opening = {self->view.status, cause, facts.settings->dry_run};
+    Opening opening = {self->view.status, &self->check, cause, facts.settings->dry_run};
 
     msk_evacuation_set_off(self->evacuation, msk_now_us());
     if (!facts.settings->dry_run &&

@@ -197,7 +197,8 @@ store_giving_up(MskRecordChange *change, void *data)
     const MskHostRecord *host = change->host;
     MskInstanceRecord *record = change->instance;
 
-    if (record->state == MSK_AT_REST) {
+    if (record->state == MSK_AT_REST &&
+        (!msk_instance_is_left_down(record) || msk_instance_has_run_since(record))) {
         return msk_refuse(host, refusal, "no longer has instance %s waiting; nothing was changed",
                           record->uuid);
     }
@@ -262,7 +263,8 @@ msk_give_up_instance(const MskOperator *self, const MskInstanceRecord *record, G
     /* Until the moves of a host are planned, its other instances have no records. */
     MskHostCommand command = {.who = self,
                               .instance_uuid = record->uuid,
-                              .is_last = down->len == 1 && moves != NULL && moves->len > 0};
+                              .is_last = record->state != MSK_AT_REST && down->len == 1 &&
+                                         moves != NULL && moves->len > 0};
 
     return msk_host_command_store(host->host, store_giving_up, &command, error);
 }

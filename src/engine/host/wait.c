@@ -246,13 +246,6 @@ msk_host_has_stayed_off(const MskHostRecord *record)
            msk_is_later(record->evidence.off_at, record->evidence.missing_since);
 }
 
-bool
-msk_host_is_isolated(const MskHostRecord *record)
-{
-    return !msk_host_is_alive(record) && record->evidence.proof_kind == NULL &&
-           (record->evidence.isolated_at.us != 0 || msk_waits_at(record, MSK_WAIT_ISOLATED));
-}
-
 char *
 msk_describe_isolation(const MskHostRecord *record)
 {

@@ -118,10 +118,6 @@ bool msk_host_had_power(const MskHostRecord *record);
 /** msk_host_has_stayed_off: whether it waits for MSK_WAIT_STARTUP, and its device says "off". */
 bool msk_host_has_stayed_off(const MskHostRecord *record);
 
-/** msk_host_is_isolated: whether it is missing, but known to run: by its storage heartbeat, or
- *  because its cluster still sees it. */
-bool msk_host_is_isolated(const MskHostRecord *record);
-
 /** msk_describe_isolation: Returns: (transfer full) the reason of MSK_WAIT_ISOLATED for a host
  *  whose storage heartbeat has advanced. */
 char *msk_describe_isolation(const MskHostRecord *record);

@@ -144,7 +144,7 @@ msk_attempt_event(MskAttempt *self, MskEventKind kind, const char *reason)
 void
 msk_attempt_note_result(MskAttempt *self, MskOutageResult result, const char *reason)
 {
-    self->recovery->outage_end = (MskOutageEnd){result, reason, {g_get_real_time()}};
+    self->recovery->outage_end = (MskOutageEnd){result, reason, .at = {g_get_real_time()}};
 }
 
 static void

@@ -90,3 +90,15 @@ typedef struct MskInstanceBackend {
     bool (*read_facts)(const MskRecoveryContext *context, const MskInstanceRecord *record,
                        const MskServer *server, MskBackendFacts *ret);
 } MskInstanceBackend;
+
+/** msk_seen_running_since: for an instance that has just been found running, perhaps long after its
+ *  start. That start is most likely the last change of Nova's record. Returns: 0 for now. */
+static inline MskWallTime
+msk_seen_running_since(const MskInstanceRecord *record, const MskServer *server)
+{
+    bool is_plausible =
+        server->updated_us > msk_to_wall(record->reported_at, record->ahead_us).wall_us &&
+        server->updated_us < g_get_real_time();
+
+    return (MskWallTime){is_plausible ? server->updated_us : 0};
+}

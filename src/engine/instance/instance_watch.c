@@ -11,6 +11,7 @@
 #include "engine/host/liveness.h"
 #include "engine/host/next_step.h"
 #include "engine/instance/instance_backend.h"
+#include "engine/instance/left_watch.h"
 #include "engine/instance/unnoted_ends.h"
 #include "engine/instance/watch_facts.h"
 #include "engine/order/start_rules.h"
@@ -102,7 +103,11 @@ close_record(MskRecordChange *change, const char *reason)
          (change->outage_end.result == MSK_OUTAGE_DROPPED && host->attempts.n_failed > 0))) {
         host->attempts.next = (MskRecordTime){0};
     }
-    msk_instance_record_enter(change->instance, MSK_AT_REST, NULL, change->now);
+    if (reason != NULL) {
+        msk_instance_record_leave_down(change->instance, reason, change->now);
+    } else {
+        msk_instance_record_enter(change->instance, MSK_AT_REST, NULL, change->now);
+    }
 }
 
 static bool
@@ -388,6 +393,7 @@ msk_watch_instances(MskJobs *jobs, const MskHostOverview *overview)
     void *value = NULL;
 
     msk_watch_unnoted_ends(jobs, overview->now);
+    msk_watch_left_instances(jobs);
     g_hash_table_iter_init(&iter, overview->down);
     while (g_hash_table_iter_next(&iter, NULL, &value)) {
         const MskDownCount *host = value;

@@ -159,7 +159,11 @@ msk_end_instance_attempt(MskRecordChange *change, void *data)
         msk_instance_record_enter(record, MSK_DOWN_UNDECIDED, NULL, change->now);
     } else if (is_done && is_answered && has_turn) {
         change->outage_end = recovery->outage_end;
-        msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
+        if (change->outage_end.result == MSK_OUTAGE_LEFT_DOWN) {
+            msk_instance_record_leave_down(record, change->outage_end.reason, change->now);
+        } else {
+            msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
+        }
     } else if (is_done) {
         g_clear_pointer(&record->notification_uuid, g_free);
         msk_attempts_begin_anew(&record->attempts);

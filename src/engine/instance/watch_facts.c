@@ -175,9 +175,11 @@ locate_undecided(const MskInstanceWatch *self, const MskInstanceRecord *record,
 }
 
 /* @instance: (nullable) Plain KVM hosts list only what would be evacuated, so an instance that is
- * missing from the list is queried by itself. */
+ * missing from the list is queried by itself.
+ * @ret_arrival: (out) its target and its time are set if it runs on another host. */
 static MskWhereabouts
-locate(const MskInstanceWatch *self, const MskInstanceRecord *record, const MskInstance *instance)
+locate(const MskInstanceWatch *self, const MskInstanceRecord *record, const MskInstance *instance,
+       MskOutageEnd *ret_arrival)
 {
     const MskServerRef ref = {.uuid = record->uuid, .host = self->host->host->name};
     MskWhereabouts listed = instance != NULL ? MSK_WHERE_LISTED : MSK_WHERE_UNLISTED;
@@ -205,6 +207,10 @@ locate(const MskInstanceWatch *self, const MskInstanceRecord *record, const MskI
         return g_error_matches(error, MSK_ERROR, MSK_ERROR_NOT_FOUND) ? MSK_WHERE_GONE : listed;
     }
     if (instance == NULL && g_strcmp0(server->host, ref.host) != 0) {
+        if (server->vm_state == MSK_VM_ACTIVE) {
+            ret_arrival->target = g_intern_string(server->host);
+            ret_arrival->at = msk_seen_running_since(record, server);
+        }
         return locate_departed(self, record, server);
     }
     bool is_off =
@@ -297,6 +303,7 @@ msk_watch_next_step(MskInstanceWatch *self, const MskInstanceRecord *record)
                               .has_placements = self->job->context->host_backend->has_placements,
                               .now = record_time_of(self, msk_now_us())};
     bool needs_list = self->subject->checks_departures && record->state < MSK_DOWN_RECOVERING;
+    MskOutageEnd arrival = {0};
 
     facts.waits_in_start_queue = msk_watch_start_turn(self, record) == MSK_MUST_WAIT;
     if (!read_placement(self, record, &facts.placement)) {
@@ -305,7 +312,7 @@ msk_watch_next_step(MskInstanceWatch *self, const MskInstanceRecord *record)
     for (;;) {
         if (needs_list && list_instances(self)) {
             facts.instance = msk_watch_find_instance(self, record->uuid, NULL);
-            facts.where = locate(self, record, facts.instance);
+            facts.where = locate(self, record, facts.instance, &arrival);
         } else if (needs_list && !self->subject->checks_departures) {
             return (MskInstanceStep){.action = MSK_INSTANCE_WAIT,
                                      .reason = self->list_error->message};
@@ -316,6 +323,8 @@ msk_watch_next_step(MskInstanceWatch *self, const MskInstanceRecord *record)
         if (next.action == MSK_INSTANCE_NEEDS_SIGN && !self->subject->checks_departures) {
             facts.host_answer = ask_host(self, record);
         } else if (!needs_list) {
+            next.end.target = arrival.target;
+            next.end.at = arrival.at;
             return next;
         }
     }

@@ -65,13 +65,15 @@ msk_move_tell_end(MskEvacuation *self, const MskMoveRow *row)
     g_autofree char *took = row->start_us > 0
                                 ? g_strdup_printf("%" G_GINT64_FORMAT, row->end_us - row->start_us)
                                 : NULL;
+    g_autofree char *running =
+        row->running_us != 0 ? g_strdup_printf("%" G_GINT64_FORMAT, row->running_us) : NULL;
     bool runs = msk_move_starts_instance(row);
 
     msk_recovery_event(self->recovery, kind,
                        MSK_DETAILS("instance", row->instance_uuid, "target", row->dest_host,
                                    "reason", row->message, "took_us", took, "name",
                                    row->instance_name, "stays_off", runs ? NULL : "true", "disk",
-                                   replaced_disk(self, row->instance_uuid)));
+                                   replaced_disk(self, row->instance_uuid), "running_us", running));
 }
 
 /* Instances have no record while their host's record stands for them, so their outages are noted

@@ -258,6 +258,13 @@ request_evacuation(MskNovaMove *self)
 static MskOutcome
 succeed(MskNovaMove *self)
 {
+    int64_t changed_us = self->record.server->updated_us;
+
+    /* A slow move is polled rarely, or only by a later attempt. */
+    if (self->row->start_us > 0 && changed_us > self->row->start_us &&
+        changed_us < g_get_real_time() - MSK_SYNCED_SKEW_US) {
+        self->row->running_us = changed_us;
+    }
     self->row->dest_host = g_strdup(self->record.server->host);
     return msk_nova_move_end(self, MSK_MOVE_SUCCEEDED, NULL);
 }

@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/plan/forecast.h"
 
+#include "engine/plan/failure_bound.h"
 #include "engine/plan/lapses.h"
+
+/* For the plans of several failures, in checks of an instance against a host: some tens of
+ * milliseconds, which the segments share. It is no time limit, so that all views agree. */
+#define EFFORT      8e6
+#define PLAN_EFFORT 1000
+#define MOVE_EFFORT 16
 
 GArray *
 msk_forecast_each_host(const MskCloud *cloud)
@@ -63,43 +70,109 @@ largest_first(const void *a, const void *b)
     return (difference > 0) - (difference < 0);
 }
 
-/* @ret_limit: (out) set if it returns false. */
+/* Returns: false after it has set the limit of @self. */
 static bool
-tolerates(const MskCloud *cloud, const GPtrArray *hosts, unsigned n, MskVerdict *ret_limit)
+are_all_placed(const MskCloud *cloud, MskSegmentForecast *self, GPtrArray *failed)
 {
-    g_autoptr(GPtrArray) failed = g_ptr_array_sized_new(n);
-
-    for (unsigned i = 0; i < n; i++) {
-        g_ptr_array_add(failed, g_ptr_array_index(hosts, i));
-    }
     g_autoptr(GArray) verdicts = msk_plan_until_full(cloud, failed);
 
     for (unsigned i = 0; i < verdicts->len; i++) {
         if (msk_verdict_lacks_host(&g_array_index(verdicts, MskVerdict, i))) {
-            *ret_limit = g_array_index(verdicts, MskVerdict, i);
+            self->limit = g_array_index(verdicts, MskVerdict, i);
+            g_ptr_array_extend(self->fatal, failed, NULL, NULL);
             return false;
         }
     }
     return true;
 }
 
-/* Bisects. One failure is known to be tolerated. */
+/* Reserved hosts are handed out in the order of the failures, so each host has to come first once.
+ */
 static unsigned
-count_tolerated(const MskCloud *cloud, const GPtrArray *hosts, MskVerdict *ret_limit)
+count_orders(const MskSegmentForecast *self, unsigned n)
 {
-    unsigned good = 1;
-    unsigned bad = hosts->len + 1;
+    return msk_host_has_way(g_ptr_array_index(self->hosts, 0), MSK_WAY_RESERVED) ? n : 1;
+}
 
-    while (bad - good > 1) {
-        unsigned n = good + (bad - good) / 2;
+/* @chosen: @n indexes of the segment's hosts. */
+static bool
+tolerates(const MskCloud *cloud, MskSegmentForecast *self, const unsigned *chosen, unsigned n)
+{
+    g_autoptr(GPtrArray) failed = g_ptr_array_sized_new(n);
 
-        if (tolerates(cloud, hosts, n, ret_limit)) {
-            good = n;
-        } else {
-            bad = n;
+    for (unsigned first = 0; first < count_orders(self, n); first++) {
+        g_ptr_array_set_size(failed, 0);
+        for (unsigned i = 0; i < n; i++) {
+            g_ptr_array_add(failed, g_ptr_array_index(self->hosts, chosen[(first + i) % n]));
+        }
+        if (!are_all_placed(cloud, self, failed)) {
+            return false;
         }
     }
-    return good;
+    return true;
+}
+
+/* @chosen: (inout) @n rising indexes below @n_hosts. Returns: false after the last such set. */
+static bool
+choose_next(unsigned *chosen, unsigned n, unsigned n_hosts)
+{
+    unsigned i = n;
+
+    while (i > 0 && chosen[i - 1] == n_hosts - n + i - 1) {
+        i--;
+    }
+    if (i == 0) {
+        return false;
+    }
+    for (chosen[i - 1]++; i < n; i++) {
+        chosen[i] = chosen[i - 1] + 1;
+    }
+    return true;
+}
+
+static bool
+tolerates_any(const MskCloud *cloud, MskSegmentForecast *self, unsigned n)
+{
+    g_autofree unsigned *chosen = g_new(unsigned, n);
+
+    for (unsigned i = 0; i < n; i++) {
+        chosen[i] = i;
+    }
+    while (tolerates(cloud, self, chosen, n)) {
+        if (!choose_next(chosen, n, self->hosts->len)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns: what it costs to plan the failure of each set of @n hosts, in the units of EFFORT. */
+static double
+effort_for(const MskCloud *cloud, const MskSegmentForecast *self, unsigned n_moves, unsigned n)
+{
+    unsigned n_hosts = self->hosts->len;
+    double effort = PLAN_EFFORT + cloud->hosts->len + (double) MOVE_EFFORT * n_moves * n / n_hosts;
+
+    for (unsigned i = 0; i < MIN(n, n_hosts - n) && effort <= EFFORT; i++) {
+        effort = effort * (n_hosts - i) / (i + 1);
+    }
+    return effort * count_orders(self, n);
+}
+
+/* One failure is known to be tolerated. Beyond the bound, each set of hosts has to be planned.
+ * @moves: see msk_failure_bound(). */
+static void
+count_placed(const MskRoom *room, MskSegmentForecast *self, const GPtrArray *moves, double effort)
+{
+    unsigned bound = msk_failure_bound(room, self->hosts, moves);
+
+    for (self->n_placed = MAX(bound, 1); self->n_placed < self->hosts->len; self->n_placed++) {
+        effort -= effort_for(room->cloud, self, moves->len, self->n_placed + 1);
+        self->is_lower_bound = effort < 0;
+        if (self->is_lower_bound || !tolerates_any(room->cloud, self, self->n_placed + 1)) {
+            return;
+        }
+    }
 }
 
 /* Hosts are fenced and reported only while a majority of their cluster is left, or one of two. The
@@ -130,6 +203,7 @@ free_segment(void *data)
     MskSegmentForecast *self = data;
 
     g_ptr_array_unref(self->hosts);
+    g_ptr_array_unref(self->fatal);
     g_free(self);
 }
 
@@ -148,6 +222,28 @@ note_limit(GHashTable *limits, MskVerdict *verdict)
     }
 }
 
+/* Returns: (transfer full) (element-type MskVerdict) what msk_failure_bound() needs.
+ * @firsts: an MskTarget to its first verdict. */
+static GPtrArray *
+list_moves(const MskSegmentForecast *segment, const GArray *verdicts, GHashTable *firsts)
+{
+    GPtrArray *moves = g_ptr_array_new();
+
+    for (unsigned i = 0; i < segment->hosts->len; i++) {
+        const MskTarget *host = g_ptr_array_index(segment->hosts, i);
+
+        for (MskVerdict *one = g_hash_table_lookup(firsts, host);
+             one != NULL && one < &g_array_index(verdicts, MskVerdict, verdicts->len) &&
+             one->source == host;
+             one++) {
+            if (one->target != NULL) {
+                g_ptr_array_add(moves, one);
+            }
+        }
+    }
+    return moves;
+}
+
 GPtrArray *
 msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts)
 {
@@ -155,10 +251,16 @@ msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts)
     g_autoptr(GHashTable) by_uuid = g_hash_table_new(g_str_hash, g_str_equal);
     g_autoptr(GHashTable) short_of_hosts = g_hash_table_new(g_str_hash, g_str_equal);
     g_autoptr(GHashTable) awaiting_room = g_hash_table_new(g_str_hash, g_str_equal);
+    g_autoptr(GHashTable) firsts = g_hash_table_new(NULL, NULL);
+    g_auto(MskRoom) room = {0};
 
+    msk_room_init_without_failed(&room, cloud);
     for (unsigned i = 0; i < verdicts->len; i++) {
         MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
 
+        if (i == 0 || verdict->source != verdict[-1].source) {
+            g_hash_table_insert(firsts, (void *) (uintptr_t) verdict->source, verdict);
+        }
         if (msk_verdict_lacks_host(verdict) || verdict->reason == MSK_REASON_NO_FENCE_DEVICE) {
             note_limit(short_of_hosts, verdict);
         }
@@ -177,7 +279,8 @@ msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts)
 
         if (segment == NULL) {
             segment = g_new0(MskSegmentForecast, 1);
-            *segment = (MskSegmentForecast){.name = host->segment_name, .hosts = g_ptr_array_new()};
+            *segment = (MskSegmentForecast){
+                .name = host->segment_name, .hosts = g_ptr_array_new(), .fatal = g_ptr_array_new()};
             g_hash_table_insert(by_uuid, host->segment_uuid, segment);
             g_ptr_array_add(segments, segment);
         }
@@ -194,7 +297,9 @@ msk_forecast_segments(const MskCloud *cloud, const GArray *verdicts)
         if (limit != NULL) {
             segment->limit = *limit;
         } else {
-            segment->n_placed = count_tolerated(cloud, segment->hosts, &segment->limit);
+            g_autoptr(GPtrArray) moves = list_moves(segment, verdicts, firsts);
+
+            count_placed(&room, segment, moves, EFFORT / segments->len);
             segment->n_tolerated =
                 MIN(segment->n_placed, count_spare_votes(cloud, any->segment_uuid));
         }
@@ -209,6 +314,8 @@ count_verdict(MskHostCounts *counts, const MskVerdict *verdict)
 {
     unsigned is_restarted = verdict->instance->is_restarted ? 1 : 0;
 
+    counts->n[MSK_COUNT_RESTARTED] += msk_instance_is_restartable(verdict->instance) ? 1 : 0;
+    counts->n[MSK_COUNT_NOT_MARKED] += 1 - is_restarted;
     counts->n[MSK_COUNT_RUNNING] += verdict->instance->should_run ? 1 : 0;
     if (verdict->fate == MSK_FATE_RECOVERED) {
         counts->n[MSK_COUNT_RECOVERED]++;

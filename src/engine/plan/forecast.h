@@ -24,11 +24,14 @@ typedef struct {
     bool has_lapse;   /* one of these hosts has, so the numbers hold only when that is repaired */
     bool awaits_room; /* instances of a host that has failed already find no other */
     MskVerdict limit; /* an instance that finds no host beyond n_placed failures; or all zero */
+    GPtrArray *fatal; /* MskTarget: the hosts whose failure that takes, if they are several */
+    bool is_lower_bound; /* n_placed is; there are too many sets of one more host to plan each */
 } MskSegmentForecast;
 
 /**
- * msk_forecast_segments: how many hosts of each enabled segment may fail at once. Each single host
- * is tried, and of several the largest. Instances that stay whatever the room do not count. Pure.
+ * msk_forecast_segments: how many hosts of each enabled segment may fail at once. It plans each
+ * set of hosts where they are few, and otherwise uses failure_bound.h, so the number is never too
+ * high. Instances that stay whatever the room do not count. Pure.
  * @verdicts: of msk_forecast_each_host().
  *
  * Returns: (transfer full) (element-type MskSegmentForecast) it points into @cloud.

@@ -19,6 +19,7 @@
 typedef struct {
     MskVerdict verdict; /* without its instance */
     bool is_restarted;
+    bool is_restartable;
 } Prospect;
 
 struct MskGauges {
@@ -77,6 +78,24 @@ count_unprotected(const GArray *prospects)
     msk_engine_count_unprotected(hosts);
 }
 
+static void
+count_protected(const GArray *prospects)
+{
+    MskProtected sum = {0};
+
+    for (unsigned i = 0; i < prospects->len; i++) {
+        const Prospect *one = &g_array_index(prospects, Prospect, i);
+
+        if (one->verdict.source->is_dead) {
+            continue;
+        }
+        sum.n_evacuated += msk_verdict_protection(one->verdict, false).fate == MSK_FATE_RECOVERED;
+        sum.n_restarted += one->is_restartable && msk_host_restarts_instances(one->verdict.source);
+        sum.n_not_marked += !one->is_restarted;
+    }
+    msk_engine_count_protected(sum);
+}
+
 /* The engine's loop reports a database that fails. The gauges keep their values meanwhile. */
 static void
 count_findings(const MskJob *job)
@@ -91,6 +110,7 @@ count_findings(const MskJob *job)
         msk_engine_count_findings(stored);
         if (self->prospects != NULL) {
             count_unprotected(self->prospects);
+            count_protected(self->prospects);
         }
     }
     msk_limit_leave(&self->one_counts);
@@ -158,7 +178,8 @@ keep_forecast(const MskJob *job, MskSurvey *survey)
 
     for (unsigned i = 0; i < verdicts->len; i++) {
         const MskVerdict *verdict = &g_array_index(verdicts, MskVerdict, i);
-        Prospect prospect = {*verdict, verdict->instance->is_restarted};
+        Prospect prospect = {*verdict, verdict->instance->is_restarted,
+                             msk_instance_is_restartable(verdict->instance)};
 
         prospect.verdict.instance = NULL;
         g_array_append_val(prospects, prospect);

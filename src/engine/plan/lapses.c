@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/plan/lapses.h"
 
+#include "base/text.h"
 #include "engine/host/holds.h"
 #include "engine/host/power_off.h"
 #include "store/records/claims.h"
@@ -197,4 +198,36 @@ msk_verdict_protection(MskVerdict verdict, bool is_restarted)
         verdict.reason = verdict.source->restart_lapse;
     }
     return verdict;
+}
+
+/* ---- crashes ----------------------------------------------------------------------------- */
+
+bool
+msk_instance_is_restartable(const MskInstance *self)
+{
+    return self->is_restarted && !self->is_transient;
+}
+
+bool
+msk_host_takes_notifications(const MskTarget *self)
+{
+    return self->hold != MSK_REASON_SEGMENT_DISABLED &&
+           (self->obstacle == MSK_REASON_NONE || self->obstacle == MSK_REASON_NO_FENCE_DEVICE);
+}
+
+bool
+msk_host_restarts_instances(const MskTarget *self)
+{
+    return msk_host_takes_notifications(self) && self->restart_lapse == MSK_REASON_NONE;
+}
+
+char *
+msk_marking_advice(unsigned n_not_marked, const char *key)
+{
+    g_autofree char *shown = msk_printable(key != NULL ? key : "HA_Enabled");
+
+    return g_strdup_printf("%u %s not marked for a restart: give %s the metadata %s=True, or set "
+                           "[instance_failure] process_all_instances = true.",
+                           n_not_marked, n_not_marked == 1 ? "is" : "are",
+                           n_not_marked == 1 ? "it" : "them", shown);
 }

@@ -44,3 +44,18 @@ void msk_verdict_apply_lapse(MskVerdict *self);
  * Returns: RECOVERED only if the instance is protected against both. Pure.
  */
 MskVerdict msk_verdict_protection(MskVerdict verdict, bool is_restarted);
+
+/** msk_instance_is_restartable: whether the options ask for its restart after a crash, and its
+ *  domain outlasts that. Pure. */
+bool msk_instance_is_restartable(const MskInstance *self);
+
+/** msk_host_takes_notifications: false if it is in no segment, or is not to be recovered. Pure. */
+bool msk_host_takes_notifications(const MskTarget *self);
+
+/** msk_host_restarts_instances: whether a restartable instance that crashes on it comes back, for
+ *  every view and gauge. Pure. */
+bool msk_host_restarts_instances(const MskTarget *self);
+
+/** msk_marking_advice: @key: (nullable) [instance_failure] ha_enabled_instance_metadata_key.
+ *  Returns: (transfer full) a sentence about instances that are not marked for a restart. */
+char *msk_marking_advice(unsigned n_not_marked, const char *key);

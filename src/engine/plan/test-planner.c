@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/plan/planner.h"
 
+#include "engine/plan/eligibility.h"
 #include "engine/plan/forecast.h"
 
 static void
@@ -425,6 +426,154 @@ test_tolerated_failures(void)
     }
 }
 
+static unsigned
+count_placed(const MskSurvey *survey, bool *ret_is_lower_bound)
+{
+    g_autoptr(GArray) verdicts = msk_forecast_each_host(&survey->cloud);
+    g_autoptr(GPtrArray) segments = msk_forecast_segments(&survey->cloud, verdicts);
+    const MskSegmentForecast *segment = g_ptr_array_index(segments, 0);
+
+    *ret_is_lower_bound = segment->is_lower_bound;
+    return segment->n_placed;
+}
+
+/* The database fits on one other host, and both are small. */
+static void
+test_small_hosts_can_be_the_limit(void)
+{
+    static const unsigned sizes[] = {7, 300};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(sizes); i++) {
+        g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+        bool is_lower_bound = false;
+
+        (void) add_instance(add_host(survey, "a", 0), "db", 50, 0);
+        (void) add_host(survey, "b", 50);
+        for (unsigned k = 2; k < sizes[i]; k++) {
+            g_autofree char *name = g_strdup_printf("c%u", k);
+            MskTarget *host = add_host(survey, name, 45);
+
+            (void) add_instance(host, "web", 10, 0);
+        }
+        g_assert_cmpuint(count_placed(survey, &is_lower_bound), ==, 1);
+        g_assert_cmpint(is_lower_bound, ==, i > 0);
+    }
+}
+
+/* Half of the hosts could take the instances of the others. */
+static void
+test_the_bound_is_near_the_truth(void)
+{
+    g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+    bool is_lower_bound = false;
+
+    for (unsigned i = 0; i < 200; i++) {
+        g_autofree char *name = g_strdup_printf("h%u", i);
+        MskTarget *host = add_host(survey, name, 100);
+
+        host->free.of[MSK_AMOUNT_DISK_GIB] = i == 0 ? 1000000 : 1000;
+        for (unsigned k = 0; k < 10; k++) {
+            add_instance(host, "web", 10, 0)->needs.of[MSK_AMOUNT_DISK_GIB] = 10;
+        }
+    }
+    survey->cloud.has_scheduler = true;
+    unsigned n = count_placed(survey, &is_lower_bound);
+
+    g_assert_cmpuint(n, >=, 90);
+    g_assert_cmpuint(n, <=, 100);
+    g_assert_true(is_lower_bound);
+}
+
+/* Hosts differ in two amounts and in their zones, some instances are in a group or need traits, and
+ * some clouds have reserved hosts. */
+static void
+add_random_hosts(MskSurvey *survey, GRand *random, GPtrArray *hosts)
+{
+    static const MskWay ways[][2] = {{MSK_WAY_ANY_HOST},
+                                     {MSK_WAY_ANY_HOST},
+                                     {MSK_WAY_RESERVED},
+                                     {MSK_WAY_RESERVED, MSK_WAY_ANY_HOST}};
+    const MskWay *way = ways[g_rand_int_range(random, 0, G_N_ELEMENTS(ways))];
+    MskGroup *group = msk_survey_add_group(survey, "group", MSK_GROUP_ANTI_AFFINITY, 1);
+    int n_zones = g_rand_int_range(random, 1, 3);
+
+    static uint8_t mismatches[] = {0, MSK_WRONG_TRAITS, 0, MSK_OUTSIDE_AGGREGATE,
+                                   0, MSK_WRONG_TRAITS};
+    static const MskEligibility few = {.n_hosts = G_N_ELEMENTS(mismatches),
+                                       .mismatches = mismatches};
+
+    survey->cloud.has_scheduler = true;
+    for (unsigned i = 0; i < 10; i++) {
+        g_autofree char *name = g_strdup_printf("h%u", i);
+        int64_t free_mib = g_rand_int_range(random, 10, 150);
+        MskTarget *host =
+            i < 7 ? add_host(survey, name, free_mib) : add_reserved(survey, name, free_mib);
+
+        memcpy(host->ways, way, sizeof host->ways);
+        host->free.of[MSK_AMOUNT_VCPUS] = g_rand_int_range(random, 4, 60);
+        host->zone = i < 7 ? g_strdup_printf("z%d", g_rand_int_range(random, 0, n_zones)) : NULL;
+        for (int k = i < 7 ? g_rand_int_range(random, 1, 4) : 0; k > 0; k--) {
+            MskInstance *one = add_instance(host, "web", g_rand_int_range(random, 1, 20), 0);
+
+            one->needs.of[MSK_AMOUNT_VCPUS] = g_rand_int_range(random, 0, 8);
+            one->eligibility = g_rand_int_range(random, 0, 8) == 0 ? &few : NULL;
+            if (k == 1 && g_rand_int_range(random, 0, 4) == 0) {
+                msk_group_add(group, one->uuid, one, host);
+            }
+        }
+        if (i < 7) {
+            g_ptr_array_add(hosts, host);
+        }
+    }
+}
+
+static bool
+are_all_placed(const MskCloud *cloud, const GPtrArray *hosts, unsigned set)
+{
+    g_autoptr(GPtrArray) failed = g_ptr_array_new();
+    bool are_placed = true;
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        if ((set & 1U << i) != 0) {
+            g_ptr_array_add(failed, g_ptr_array_index(hosts, i));
+        }
+    }
+    g_autoptr(GArray) verdicts = msk_plan(cloud, failed);
+
+    for (unsigned i = 0; i < verdicts->len; i++) {
+        are_placed = are_placed && !msk_verdict_lacks_host(&g_array_index(verdicts, MskVerdict, i));
+    }
+    return are_placed;
+}
+
+/* The forecast skips the sets that the bound covers, so a bound that is too high shows here. */
+static void
+test_every_set_of_hosts_is_covered(void)
+{
+    for (unsigned seed = 0; seed < 300; seed++) {
+        g_autoptr(GRand) random = g_rand_new_with_seed(seed);
+        g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_ALL);
+        g_autoptr(GPtrArray) hosts = g_ptr_array_new();
+        bool is_lower_bound = false;
+
+        add_random_hosts(survey, random, hosts);
+        unsigned n_true = hosts->len;
+
+        for (unsigned set = 1; set < 1U << hosts->len; set++) {
+            unsigned n = (unsigned) __builtin_popcount(set);
+
+            n_true = n <= n_true && !are_all_placed(&survey->cloud, hosts, set) ? n - 1 : n_true;
+        }
+        g_test_message("seed %u", seed);
+        unsigned n_shown = count_placed(survey, &is_lower_bound);
+
+        g_assert_cmpuint(n_shown, <=, n_true);
+        /* With reserved hosts, the forecast also tries other orders of the failures. */
+        g_assert_true(n_shown == n_true ||
+                      ((const MskTarget *) hosts->pdata[0])->ways[0] == MSK_WAY_RESERVED);
+    }
+}
+
 static void
 test_what_is_left_is_counted_at_the_end(void)
 {
@@ -553,6 +702,9 @@ main(int argc, char **argv)
     g_test_add_func("/planner/last_resort", test_a_host_on_maintenance_comes_last);
     g_test_add_func("/planner/obstacles", test_an_exclusion_comes_before_the_hosts_obstacle);
     g_test_add_func("/planner/tolerated", test_tolerated_failures);
+    g_test_add_func("/planner/small_hosts", test_small_hosts_can_be_the_limit);
+    g_test_add_func("/planner/bound", test_the_bound_is_near_the_truth);
+    g_test_add_func("/planner/every_set", test_every_set_of_hosts_is_covered);
     g_test_add_func("/planner/what_is_left_is_counted_at_the_end",
                     test_what_is_left_is_counted_at_the_end);
     g_test_add_func("/planner/aggregates_and_traits", test_aggregates_and_traits);

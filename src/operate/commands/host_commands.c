@@ -452,7 +452,7 @@ msk_operate_instance_give_up(MskOperation *op, GError **error)
     const char *name = msk_operation_text(op, "instance", "");
     g_autoptr(MskInstanceNames) names = msk_operation_names(op, name, error);
     g_autoptr(GPtrArray) records =
-        names != NULL ? msk_find_down(op->store, names, name, error) : NULL;
+        names != NULL ? msk_find_down_or_left(op->store, names, name, error) : NULL;
     g_autofree char *typed = msk_quoted(name);
 
     if (records == NULL) {

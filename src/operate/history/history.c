@@ -20,6 +20,7 @@ clear_builder(MskHistoryBuilder *self)
     g_hash_table_unref(self->blocked);
     g_hash_table_unref(self->stalls);
     g_hash_table_unref(self->leaving);
+    g_hash_table_unref(self->boots);
 }
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskHistoryBuilder, clear_builder)
 
@@ -220,6 +221,8 @@ msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t un
                    .blocked = g_hash_table_new(g_str_hash, g_str_equal),
                    .overview = &self->overview,
                    .leaving = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL),
+                   .boots = g_hash_table_new_full(g_str_hash, g_str_equal, NULL,
+                                                  (GDestroyNotify) g_ptr_array_unref),
                    .host_entries = g_hash_table_new(g_str_hash, g_str_equal),
                    .storage_entries = g_hash_table_new(g_str_hash, g_str_equal)};
 
@@ -243,6 +246,7 @@ msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t un
     }
     for (unsigned i = 0; i < self->entries->len; i++) {
         msk_history_list_stranded(&builder, g_ptr_array_index(self->entries, i), self);
+        msk_history_date_by_boots(&builder, g_ptr_array_index(self->entries, i));
     }
     finish_entries(self->entries, since_us, until_us);
     return true;

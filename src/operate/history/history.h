@@ -39,10 +39,12 @@ typedef struct MskOutage {
     int64_t end_us;      /* 0: it is down */
     bool has_local_disk; /* which an evacuation replaces */
     bool has_successor;  /* the instance has a later outage */
+    bool awaits_owner;   /* it was left down after a crash or a hang, and is known to be so still */
 
     /* While the entries are built. */
     struct MskOutage *predecessor; /* (nullable) */
     bool is_repeat;                /* another outage stands for it */
+    bool has_failed_move;          /* which Nova may still finish, or an operator repeat */
 
     MskHistoryEntry *entry;
     GPtrArray *holders;           /* char *: the hosts on whose behalf the engine waits for it */
@@ -90,10 +92,12 @@ struct MskHistoryEntry {
     MskEntryHost host_state;
     MskEntryResult result;
     int64_t start_us;
-    int64_t end_us;     /* 0: not ended */
-    GPtrArray *steps;   /* MskHistoryStep */
-    GPtrArray *outages; /* MskOutage */
-    GPtrArray *events;  /* MskEvent (owned by the history), the oldest first */
+    int64_t end_us;          /* 0: not ended */
+    int64_t booted_us;       /* of its host, if that has dated the start; or 0 */
+    int64_t worked_until_us; /* the end of its host's isolation; or 0 */
+    GPtrArray *steps;        /* MskHistoryStep */
+    GPtrArray *outages;      /* MskOutage */
+    GPtrArray *events;       /* MskEvent (owned by the history), the oldest first */
     GPtrArray
         *lost_disks; /* MskEvent: the moves that have replaced a disk, also of stopped instances */
     unsigned n_outages[MSK_N_OUTAGE_STATES];

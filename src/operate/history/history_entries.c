@@ -4,9 +4,6 @@
 
 #include "operate/history/history_private.h"
 
-/* What a host's monitors report this soon after its last failure belongs to that failure. */
-#define SAME_FAILURE_US (INT64_C(300) * G_USEC_PER_SEC)
-
 void
 msk_history_set_text(char **field, const char *text)
 {
@@ -91,7 +88,7 @@ msk_history_entry_for(MskHistoryBuilder *self, const MskHistoryFailure *failure)
     if (last == NULL || last->is_of_service ||
         (last->host_state != MSK_ENTRY_HOST_FAILED && !last->lacks_storage &&
          last->n_outages[MSK_OUTAGE_IS_DOWN] == 0 &&
-         failure->at_us > last->end_us + SAME_FAILURE_US)) {
+         failure->at_us > last->end_us + MSK_SAME_FAILURE_US)) {
         return msk_history_add_entry(self, failure);
     }
     return last;
@@ -163,8 +160,8 @@ msk_history_begin_outage(MskHistoryBuilder *self, const char *uuid,
     MskOutage *before = g_hash_table_lookup(self->outages, uuid);
     bool was_missed = entry->host_state != MSK_ENTRY_HOST_FINE &&
                       (before == NULL || before->end_us < entry->start_us);
-    MskOutage *outage = msk_history_add_outage(
-        entry, uuid, was_missed ? MIN(entry->start_us, failure->at_us) : failure->at_us);
+    int64_t start_us = was_missed ? MIN(entry->start_us, failure->at_us) : failure->at_us;
+    MskOutage *outage = msk_history_add_outage(entry, uuid, MAX(start_us, entry->worked_until_us));
 
     outage->predecessor = before != NULL && before->is_repeat ? before->predecessor : before;
     if (outage->predecessor != NULL) {

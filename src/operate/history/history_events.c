@@ -100,7 +100,10 @@ static void
 follow_outage(MskOutage *outage, const MskEvent *event)
 {
     const char *reason = msk_event_get(event, "reason");
-    bool is_moved = event->kind == MSK_EVENT_MOVE_SUCCEEDED;
+    /* The engine waits only so long for a move, and may later find the instance on another host. */
+    bool has_arrived = event->kind == MSK_EVENT_INSTANCE_DROPPED && outage->has_failed_move &&
+                       msk_event_get(event, "target") != NULL;
+    bool is_moved = event->kind == MSK_EVENT_MOVE_SUCCEEDED || has_arrived;
 
     if (is_moved) {
         msk_history_set_text(&outage->target, msk_event_get(event, "target"));
@@ -110,13 +113,15 @@ follow_outage(MskOutage *outage, const MskEvent *event)
     } else if (is_moved && has_failed_on_target(outage)) {
         drop_outage(outage, event, NULL);
     } else if (is_moved || event->kind == MSK_EVENT_INSTANCE_RUNS) {
-        msk_history_end_outage(outage, MSK_OUTAGE_IS_BACK, event->at_us, NULL);
+        msk_history_end_outage(outage, MSK_OUTAGE_IS_BACK, msk_event_time(event, "running_us"),
+                               NULL);
     } else if (event->kind == MSK_EVENT_LEFT_OFF) {
         msk_history_end_outage(outage, MSK_OUTAGE_IS_LEFT_DOWN, event->at_us, reason);
     } else if (event->kind == MSK_EVENT_INSTANCE_DROPPED || event->kind == MSK_EVENT_MOVE_IGNORED) {
         drop_outage(outage, event, reason);
     } else if (event->kind == MSK_EVENT_MOVE_FAILED) {
         msk_history_set_text(&outage->reason, reason);
+        outage->has_failed_move = true;
     }
 }
 
@@ -134,6 +139,30 @@ resume_outage(const MskHistoryBuilder *self, MskOutage *outage, const MskEvent *
     }
 }
 
+/* The failure keeps its end. It would otherwise draw all later ones into its incident. */
+void
+msk_history_end_left_down(MskOutage *outage, MskOutageState state, int64_t at_us,
+                          const char *reason)
+{
+    int64_t entry_end_us = outage->entry->end_us;
+
+    msk_history_end_outage(outage, state, at_us, reason);
+    outage->entry->end_us = entry_end_us;
+}
+
+/* @outage: (nullable) Returns: (nullable) the entry of the event. */
+static MskHistoryEntry *
+follow_left_down(MskOutage *outage, const MskEvent *event)
+{
+    if (outage == NULL || outage->state != MSK_OUTAGE_IS_LEFT_DOWN) {
+        return NULL;
+    }
+    msk_history_end_left_down(
+        outage, event->kind == MSK_EVENT_INSTANCE_RUNS ? MSK_OUTAGE_IS_BACK : MSK_OUTAGE_IS_DROPPED,
+        event->at_us, msk_event_get(event, "reason"));
+    return outage->entry;
+}
+
 /* Returns: (nullable) the entry of the event. */
 static MskHistoryEntry *
 note_instance_event(MskHistoryBuilder *self, const MskEvent *event, const char *uuid)
@@ -141,6 +170,9 @@ note_instance_event(MskHistoryBuilder *self, const MskEvent *event, const char *
     MskOutage *outage = g_hash_table_lookup(self->outages, uuid);
     bool is_of_move = event->kind >= MSK_EVENT_GATE_HELD && event->kind < MSK_EVENT_HOOK;
 
+    if (msk_event_get(event, "was_left_down") != NULL) {
+        return follow_left_down(outage, event);
+    }
     if (event->kind == MSK_EVENT_INSTANCE_DOWN ||
         (outage == NULL && msk_event_get(event, "failure") != NULL)) {
         outage = note_down(self, event, uuid);
@@ -247,6 +279,9 @@ note_host_event(MskHistoryBuilder *self, const MskEvent *event)
         kind == MSK_EVENT_HOST_EVACUATING || kind == MSK_EVENT_HOST_DEGRADED) {
         entry =
             msk_history_begin_host_failure(self, entry, &failure, kind == MSK_EVENT_HOST_DEGRADED);
+        if (msk_event_get(event, "heard_us") != NULL) {
+            entry->start_us = MIN(entry->start_us, failure.at_us);
+        }
     } else if (msk_history_is_host_open(entry) &&
                (kind == MSK_EVENT_HOST_DOWN || kind == MSK_EVENT_HOST_RETURNING ||
                 kind == MSK_EVENT_HOST_IN_SERVICE)) {
@@ -263,6 +298,8 @@ note_host_event(MskHistoryBuilder *self, const MskEvent *event)
                msk_event_get(event, "serviced") != NULL && entry->outages->len == 0) {
         msk_history_end_host_failure(entry, MSK_ENTRY_HOST_ENDED, event->at_us);
         entry->is_hidden = true;
+    } else if (entry != NULL && kind == MSK_EVENT_ISOLATION_ENDED) {
+        entry->worked_until_us = event->at_us;
     } else if (entry != NULL && kind == MSK_EVENT_DRY_RUN) {
         entry->host_state = MSK_ENTRY_HOST_UNKNOWN;
     }
@@ -306,6 +343,10 @@ msk_history_note_event(MskHistoryBuilder *self, MskEvent *event)
     }
     if (event->host_uuid == NULL) {
         return; /* a pause, or a command */
+    }
+    if (event->kind == MSK_EVENT_HOST_BOOTED) {
+        msk_history_note_boot(self, event);
+        return;
     }
     bool is_of_storage =
         event->kind == MSK_EVENT_HOST_LOST_STORAGE || event->kind == MSK_EVENT_HOST_HAS_STORAGE;

@@ -3,13 +3,16 @@
 
 /* What history.c and the files history_*.c share. Each calls only those to its right:
  *
- *   history.c ─▶ records ─▶ events ─▶ storage ─▶ entries
+ *   history.c ─▶ records ─▶ events ─▶ storage, boots ─▶ entries
  */
 
 #include "operate/history/history.h"
 #include "store/records/host_states.h"
 
-/* While the entries are built. Only one table owns its values. */
+/* What a host's monitors report this soon after its last failure belongs to that failure. */
+#define MSK_SAME_FAILURE_US (INT64_C(300) * G_USEC_PER_SEC)
+
+/* While the entries are built. Only the last two tables own something. */
 typedef struct {
     GPtrArray *entries;
     GHashTable *outages;      /* an instance's uuid to its last MskOutage */
@@ -19,6 +22,7 @@ typedef struct {
     GHashTable *stalls;  /* as @outages, but these are only known from a storage report */
     const MskHostOverview *overview;
     GHashTable *leaving; /* owns them: the uuids of listed instances that are on their way */
+    GHashTable *boots;   /* a host's uuid to a GPtrArray of its events HOST_BOOTED */
 } MskHistoryBuilder;
 
 /* Where and when something failed. */
@@ -28,6 +32,12 @@ typedef struct {
     const char *host; /* (nullable) */
     int64_t at_us;
 } MskHistoryFailure;
+
+/* ---- history_boots.c ------------------------------------------------------------------------- */
+
+void msk_history_note_boot(MskHistoryBuilder *self, MskEvent *event);
+/** msk_history_date_by_boots: after all events, because either may be stored first. */
+void msk_history_date_by_boots(const MskHistoryBuilder *self, MskHistoryEntry *entry);
 
 /* ---- history_entries.c ----------------------------------------------------------------------- */
 
@@ -50,6 +60,9 @@ void msk_history_end_outage(MskOutage *outage, MskOutageState state, int64_t at_
 void msk_history_note_event(MskHistoryBuilder *self, MskEvent *event);
 /** msk_history_note_only_observed: the entries so far are those of an observer. */
 void msk_history_note_only_observed(MskHistoryBuilder *self);
+/** msk_history_end_left_down: the owner has dealt with an instance that was left down. */
+void msk_history_end_left_down(MskOutage *outage, MskOutageState state, int64_t at_us,
+                               const char *reason);
 void msk_history_end_dropped(MskOutage *outage, int64_t at_us, const char *reason);
 /** msk_history_open_step: Returns: (nullable) */
 MskHistoryStep *msk_history_open_step(const MskHistoryEntry *entry);

@@ -241,6 +241,34 @@ explain_start_waits(const MskHistoryEntry *entry, const MskDownList *list)
     }
 }
 
+/* The engine stores the end of such an outage up to a minute after the monitor has reported it. */
+static bool
+note_left_down(const MskHistoryBuilder *self, MskStore *store, GError **error)
+{
+    g_autoptr(GPtrArray) records = NULL;
+
+    if (self->overview->of_observer || g_hash_table_size(self->outages) == 0) {
+        return true;
+    }
+    if (msk_store_left_down(store, &records, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; i < records->len; i++) {
+        const MskInstanceRecord *record = g_ptr_array_index(records, i);
+        MskOutage *outage = g_hash_table_lookup(self->outages, record->uuid);
+
+        if (outage == NULL || outage->state != MSK_OUTAGE_IS_LEFT_DOWN) {
+            continue;
+        }
+        outage->awaits_owner = !msk_instance_has_run_since(record);
+        if (!outage->awaits_owner) {
+            msk_history_end_left_down(outage, MSK_OUTAGE_IS_BACK, record->run.changed_at.wall_us,
+                                      NULL);
+        }
+    }
+    return true;
+}
+
 bool
 msk_history_note_records(MskHistoryBuilder *self, const MskHistory *history, MskStore *store,
                          GError **error)
@@ -271,7 +299,8 @@ msk_history_note_records(MskHistoryBuilder *self, const MskHistory *history, Msk
             g_hash_table_add(open, note_instance_record(self, record, host));
         }
     }
-    if (!msk_history_note_storage_records(self, store, open, error)) {
+    if (!note_left_down(self, store, error) ||
+        !msk_history_note_storage_records(self, store, open, error)) {
         return false;
     }
     if (self->overview->of_observer) {
@@ -308,7 +337,7 @@ msk_history_list_stranded(MskHistoryBuilder *self, MskHistoryEntry *entry,
             last != NULL && (last->state == MSK_OUTAGE_IS_DOWN ||
                              (last->state == MSK_OUTAGE_IS_LEFT_DOWN && last->entry == entry));
 
-        if (instance->record == NULL && !is_counted) {
+        if (instance->record == NULL && !instance->is_isolated && !is_counted) {
             msk_history_set_text(&msk_history_begin_outage(self, instance->uuid, &failure)->reason,
                                  instance->text);
         }

@@ -42,7 +42,8 @@ typedef struct {
     const char *outcome; /* (nullable) of the forecast; see msk_fate_name() */
     bool will_stay;
     bool lacks_room;
-    bool is_in_doubt; /* it counts as down, but its host is in doubt */
+    bool is_in_doubt;  /* it counts as down, but its host is in doubt */
+    bool awaits_owner; /* see MskOutage */
     MskDataFate disk;
     char *text;       /* (nullable) why it is not back, or will not be */
     GPtrArray *steps; /* MskNextStep */
@@ -59,6 +60,7 @@ typedef struct {
     unsigned lost_disk;
     unsigned will_stay;
     unsigned in_doubt; /* of those that are down */
+    unsigned await_owner;
 } MskIncidentCounts;
 
 typedef struct {
@@ -74,7 +76,8 @@ typedef struct {
 typedef enum {
     MSK_NEEDS_OPERATOR,
     MSK_RECOVERING,    /* the engine goes on by itself */
-    MSK_AWAITS_REPAIR, /* a host is to be repaired, returned, or given its instances back */
+    MSK_AWAITS_REPAIR, /* a host is to be repaired, returned, or given its instances back; or an
+                          instance that was left down is to be started */
     MSK_CLOSED,
 } MskIncidentState;
 

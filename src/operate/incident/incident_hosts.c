@@ -116,8 +116,8 @@ look_ahead(const MskIncidentHost *self, const MskIncidentHostFacts *facts,
     }
     if (self->state == MSK_RECOVERING && self->failure >= MSK_FAILURE_REBOOT &&
         self->counts.n[MSK_AFFECTED_DOWN] > 0) {
-        int64_t since_us =
-            MAX(self->since_us, msk_to_wall(record->since, record->ahead_us).wall_us);
+        int64_t booted_us = MAX(self->since_us, self->entry != NULL ? self->entry->booted_us : 0);
+        int64_t since_us = MAX(booted_us, msk_to_wall(record->since, record->ahead_us).wall_us);
 
         return (Outlook){"The engine starts its instances when the host is ready.",
                          .needs_operator = overview->wall.wall_us - since_us >= BOOT_US};
@@ -431,6 +431,9 @@ msk_incident_host_judge(MskIncidentHost *self, MskIncidentSources *sources, GErr
     if (self->record != NULL && (self->is_current || is_held) &&
         !judge_by_record(self, sources, error)) {
         return false;
+    }
+    if (self->counts.await_owner > 0) {
+        self->state = MIN(self->state, MSK_AWAITS_REPAIR);
     }
     if (self->counts.n[MSK_AFFECTED_UNDECIDED] > 0) {
         self->state = MSK_NEEDS_OPERATOR;

@@ -63,7 +63,8 @@ is_down_now(const MskIncidentInstance *one)
     return one->state < MSK_AFFECTED_LEFT_DOWN;
 }
 
-/* A crash that nothing is meant to restart is no incident that goes on. @down: (nullable) */
+/* A crash that nothing is meant to restart is shown by its outage, as left down. @down: (nullable)
+ */
 static void
 add_down(const Builder *self, MskIncidentHost *host, const MskDownInstance *down)
 {
@@ -115,6 +116,7 @@ add_outage(const Builder *self, MskIncidentHost *host, const MskOutage *outage)
         one->state = states[outage->state];
         one->end_us = outage->end_us;
         one->target = outage->target;
+        one->awaits_owner = outage->awaits_owner;
         set_text(self, one, outage->reason);
     } else if (outage->state == MSK_OUTAGE_IS_LEFT_DOWN && !outage->has_successor) {
         one->will_stay = true;
@@ -207,6 +209,9 @@ add_to_incident(const Builder *self, const MskIncidentView *incident)
             MskIncidentInstance *one = g_ptr_array_index(host->instances, k);
 
             one->since_us = one->since_us != 0 ? one->since_us : host->since_us;
+            if (one->awaits_owner) {
+                msk_next_steps_add_left_down(one->steps, one->uuid, one->name);
+            }
         }
     }
 }
@@ -261,5 +266,6 @@ msk_incident_count(MskIncidentCounts *counts, const GPtrArray *instances)
         counts->will_lose_disk += one->disk == MSK_DATA_WILL_BE_LOST;
         counts->lost_disk += one->disk == MSK_DATA_LOST;
         counts->will_stay += one->will_stay;
+        counts->await_owner += one->awaits_owner;
     }
 }

@@ -2,7 +2,9 @@
 
 /* From records to JSON: each case stores what an engine would, and reads the views. */
 
+#include "engine/core/engine_metrics.h"
 #include "engine/host/liveness.h"
+#include "operate/history/history.h"
 #include "operate/views/view.h"
 #include "program/options.h"
 #include "store/records/device_answers.h"
@@ -96,6 +98,27 @@ expect_down(const Site *self, const char *n)
     expect(self, msk_view_summary, "down.instances", n);
     expect(self, msk_view_hosts, "instances_down", n);
     expect(self, msk_view_outages, "instances_down", n);
+}
+
+static void
+expect_gauge(const Site *self, const char *line)
+{
+    g_autoptr(MskHistory) history = msk_history_read_day(self->store, NULL);
+    g_autoptr(GHashTable) hosts = g_hash_table_new(g_str_hash, g_str_equal);
+
+    g_assert_nonnull(history);
+    if (!msk_metrics_are_on()) {
+        msk_metrics_start(msk_engine_metrics, msk_n_engine_metrics);
+    }
+    for (unsigned i = 0; i < history->overview.troubled->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(history->overview.troubled, i);
+
+        g_hash_table_insert(hosts, record->host->uuid, record->host);
+    }
+    msk_engine_count_instances(history->down, hosts);
+    g_autoptr(GString) page = msk_metrics_text();
+
+    g_assert_nonnull(strstr(page->str, line));
 }
 
 /* ---- storing ----------------------------------------------------------------------------- */
@@ -340,6 +363,10 @@ test_an_isolated_host_loses_nothing(Site *self, G_GNUC_UNUSED const void *data)
     expect_incident(self, "instances.1.disk", "kept");
     expect_incident(self, "instances.2", NULL);
     expect(self, msk_view_summary, "needs.0.title", "Host h1 is isolated");
+    expect(self, msk_view_outages, "failures.0.instances", "[]");
+    expect(self, msk_view_outages, "instances_isolated", "2");
+    expect_gauge(self, "masakari_instances_down{state=\"host_missing\"} 0\n");
+    expect_gauge(self, "masakari_host_instances_isolated{host=\"h1\",segment=\"rack\"} 2\n");
     expect(self, msk_view_summary, "shown_states.fencing", "0");
     g_autofree char *cost =
         read_at(self, msk_view_incidents, "incidents.0.hosts.0.steps.1.consequences");
@@ -506,6 +533,32 @@ test_a_name_does_not_fill_the_title(Site *self, G_GNUC_UNUSED const void *data)
     expect_incident(self, "instances.0.name", name);
 }
 
+static bool
+apply_left_down(MskRecordChange *change, G_GNUC_UNUSED void *data)
+{
+    change->outage_end = (MskOutageEnd){MSK_OUTAGE_LEFT_DOWN, .reason = "it is not marked"};
+    change->instance->reported_at = change->now;
+    msk_instance_record_leave_down(change->instance, change->outage_end.reason, change->now);
+    return true;
+}
+
+static void
+test_a_crash_that_is_left_down_stays_for_a_day(Site *self, G_GNUC_UNUSED const void *data)
+{
+    const MskRecordScope scope = {.host_uuid = self->h1->uuid, .instance_uuid = WEB};
+    g_auto(MskRecordChanged) changed = {0};
+
+    record_web(self, MSK_DOWN_WAITING, MSK_NEED_RESTART_AFTER_CRASH);
+    ASSERT_DONE(
+        msk_store_record_change(self->store, NULL, &scope, apply_left_down, NULL, &changed, error));
+    expect_down(self, "0");
+    expect_incident(self, "state", "repair");
+    expect_incident(self, "instances.0.steps.1.action.command", "instance give-up");
+
+    run_sql(self, "UPDATE masakari_c_instance_records SET reported_at = reported_at - 86400000001");
+    expect(self, msk_view_incidents, "incidents", "[]");
+}
+
 static void
 test_records_refute_findings(Site *self, G_GNUC_UNUSED const void *data)
 {
@@ -550,6 +603,7 @@ main(int argc, char **argv)
     ADD(parking_closes_an_incident);
     ADD(an_undecided_instance_needs_an_operator);
     ADD(a_name_does_not_fill_the_title);
+    ADD(a_crash_that_is_left_down_stays_for_a_day);
     ADD(records_refute_findings);
     return g_test_run();
 }

@@ -244,14 +244,10 @@ is_excluded(const MskVerdict *verdict)
     return msk_reason_type(verdict->reason)->cause == MSK_CAUSE_EXCLUSION;
 }
 
-/* The API takes no notification of a host that is in no segment, or is not to be recovered. */
 static bool
 is_restart_wanted(const MskVerdict *verdict)
 {
-    MskReason obstacle = verdict->source->obstacle;
-
-    return verdict->instance->is_restarted &&
-           (obstacle == MSK_REASON_NONE || obstacle == MSK_REASON_NO_FENCE_DEVICE);
+    return verdict->instance->is_restarted && msk_host_takes_notifications(verdict->source);
 }
 
 static MskFate
@@ -293,7 +289,7 @@ msk_verdict_loses_disk(const MskVerdict *verdict)
 static bool
 is_restarted(const MskVerdict *verdict)
 {
-    return is_restart_wanted(verdict) && verdict->source->restart_lapse == MSK_REASON_NONE;
+    return verdict->instance->is_restarted && msk_host_restarts_instances(verdict->source);
 }
 
 /* A verdict with a lapse still has the target that the instance would have had. */
@@ -307,7 +303,8 @@ msk_verdict_target_name(const MskVerdict *verdict)
 static bool
 is_restarted_after_crash(const MskVerdict *verdict)
 {
-    return is_restarted(verdict) && !verdict->instance->is_transient;
+    return msk_instance_is_restartable(verdict->instance) &&
+           msk_host_restarts_instances(verdict->source);
 }
 
 static bool

@@ -399,10 +399,11 @@ msk_view_outages(const MskViewQuery *query, GError **error)
 
         msk_json_push(failures, describe_entry(&self, entry, query->with_events));
     }
-    return json_pack("{s:o, s:o, s:i, s:i, s:i, s:i, s:i, s:o, s:o}", "since",
+    return json_pack("{s:o, s:o, s:i, s:i, s:i, s:i, s:i, s:o, s:o, s:i}", "since",
                      msk_json_time(self.since_us), "until", msk_json_time(self.until_us), "engines",
                      self.history->n_engines, "instances_down", totals.down.n_all,
                      "hosts_not_counted", totals.down.n_uncounted_hosts, "instances_left_down",
                      totals.n_left, "outages_without_project", self.n_without_project, "failures",
-                     failures, "findings", msk_open_findings_json(self.history->findings));
+                     failures, "findings", msk_open_findings_json(self.history->findings),
+                     "instances_isolated", totals.down.n_isolated);
 }

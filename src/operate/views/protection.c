@@ -30,6 +30,11 @@ msk_protection_of(const MskHostCounts *counts, const MskTarget *host)
     add_instances(&sum, uncertain, true, n[MSK_COUNT_UNCERTAIN_RESTARTED]);
     add_instances(&sum, uncertain, false,
                   n[MSK_COUNT_UNCERTAIN] - n[MSK_COUNT_UNCERTAIN_RESTARTED]);
+    sum.n_evacuated = msk_verdict_protection(recovered, false).fate == MSK_FATE_RECOVERED
+                          ? n[MSK_COUNT_RECOVERED]
+                          : 0;
+    sum.n_restarted = msk_host_restarts_instances(host) ? n[MSK_COUNT_RESTARTED] : 0;
+    sum.n_not_marked = n[MSK_COUNT_NOT_MARKED];
     return sum;
 }
 
@@ -116,7 +121,8 @@ msk_protection_view_read(const MskViewQuery *query, const GPtrArray *hosts, MskP
         host->lapse = host->obstacle != MSK_REASON_NONE ? host->obstacle : host->lapse;
         add_host(ret, host->uuid, host);
     }
-    add_host(ret, MSK_IN_NO_SEGMENT, &(MskTarget){.lapse = MSK_REASON_NO_SEGMENT});
+    add_host(ret, MSK_IN_NO_SEGMENT,
+             &(MskTarget){.obstacle = MSK_REASON_NO_SEGMENT, .lapse = MSK_REASON_NO_SEGMENT});
     return true;
 }
 

@@ -14,9 +14,13 @@ typedef struct {
     unsigned n_uncertain;
     unsigned n_unprotected;
     unsigned n_excluded;
+    /* The two kinds of protection, each by itself. */
+    unsigned n_evacuated;  /* after the failure of its host */
+    unsigned n_restarted;  /* after a crash */
+    unsigned n_not_marked; /* for that restart */
 } MskProtection;
 
-/** msk_protection_of: @host: only its lapses are read. Pure. */
+/** msk_protection_of: @host: only its lapses and its obstacle are read. Pure. */
 MskProtection msk_protection_of(const MskHostCounts *counts, const MskTarget *host);
 unsigned msk_protection_total(const MskProtection *self);
 /** msk_protection_json: @self: (nullable) */

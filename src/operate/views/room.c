@@ -23,7 +23,23 @@ name_limit(const MskSegmentForecast *segment)
     if (segment->n_tolerated < segment->n_placed) {
         return "quorum";
     }
+    if (segment->is_lower_bound) {
+        return "lower_bound";
+    }
     return segment->limit.instance != NULL ? msk_reason_type(segment->limit.reason)->name : NULL;
+}
+
+/* @hosts: (element-type MskTarget) Returns: "cmp1, cmp2 and cmp3" */
+static char *
+list_names(const GPtrArray *hosts)
+{
+    GString *text = g_string_new(NULL);
+
+    for (unsigned i = 0; i < hosts->len; i++) {
+        g_string_append(text, i == 0 ? "" : i + 1 < hosts->len ? ", " : " and ");
+        g_string_append(text, ((const MskTarget *) hosts->pdata[i])->name);
+    }
+    return g_string_free(text, FALSE);
 }
 
 static char *
@@ -33,8 +49,12 @@ explain_limit(const MskSegmentForecast *segment)
 
     if (segment->n_tolerated < segment->n_placed) {
         return g_strdup_printf("A cluster of its hosts would lose its quorum if more failed. The "
-                               "room would allow %u.",
-                               segment->n_placed);
+                               "room would allow %s%u.",
+                               segment->is_lower_bound ? "at least " : "", segment->n_placed);
+    }
+    if (segment->is_lower_bound) {
+        return g_strdup("That holds for any of its hosts, and may be too low: there are too many "
+                        "sets of more hosts to try each. 'masakari-status what-if' tries one.");
     }
     if (limit->instance == NULL) {
         return g_strdup("No instance would stay down for lack of a host.");
@@ -47,10 +67,13 @@ explain_limit(const MskSegmentForecast *segment)
         return g_strdup_printf("%s has failed, and %s still waits: %s.", limit->source->name, name,
                                why);
     }
-    return segment->n_placed == 0 ? g_strdup_printf("If %s fails, %s %s down: %s.",
-                                                    limit->source->name, name, verb, why)
-                                  : g_strdup_printf("If its %u largest hosts fail, %s %s down: %s.",
-                                                    segment->n_placed + 1, name, verb, why);
+    if (segment->fatal->len == 0) {
+        return g_strdup_printf("If %s fails, %s %s down: %s.", limit->source->name, name, verb,
+                               why);
+    }
+    g_autofree char *hosts = list_names(segment->fatal);
+
+    return g_strdup_printf("If %s fail, %s %s down: %s.", hosts, name, verb, why);
 }
 
 static json_t *

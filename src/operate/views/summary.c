@@ -6,6 +6,7 @@
 
 #include "engine/host/liveness.h"
 #include "engine/host/wait.h"
+#include "engine/plan/lapses.h"
 #include "operate/views/needs.h"
 #include "operate/views/pauses.h"
 #include "operate/views/reboots.h"
@@ -52,6 +53,9 @@ add_protection(MskProtection *sum, const MskProtection *one)
         sum->n_uncertain += one->n_uncertain;
         sum->n_unprotected += one->n_unprotected;
         sum->n_excluded += one->n_excluded;
+        sum->n_evacuated += one->n_evacuated;
+        sum->n_restarted += one->n_restarted;
+        sum->n_not_marked += one->n_not_marked;
     }
 }
 
@@ -101,9 +105,32 @@ tell_of_observer(const MskHostsView *view, GString *text)
     }
 }
 
+/* An instance that is excluded from evacuations is still restarted on its host. */
+static void
+tell_counts(const MskProtection *sum, const char *marking_key, GString *text)
+{
+    unsigned n_all = msk_protection_total(sum);
+    unsigned n = n_all - sum->n_excluded;
+
+    g_string_append_printf(text, "%u of %u instance%s protected against a host failure.",
+                           sum->n_evacuated, n, n == 1 ? " is" : "s are");
+    if (sum->n_excluded > 0) {
+        g_string_append_printf(text, " %u more %s excluded.", sum->n_excluded,
+                               sum->n_excluded == 1 ? "is" : "are");
+    }
+    g_string_append_printf(text, " %u of %u %s restarted after a crash.", sum->n_restarted, n_all,
+                           n_all == 1 ? "is" : "are");
+    if (sum->n_not_marked > 0) {
+        g_autofree char *advice = msk_marking_advice(sum->n_not_marked, marking_key);
+
+        g_string_append_printf(text, " %s", advice);
+    }
+}
+
 /* @text: (out) Returns: (static) the state. Only "protected" may be shown as green. */
 static const char *
-judge_protection(const MskHostsView *view, const Cover *cover, GString *text)
+judge_protection(const MskHostsView *view, const Cover *cover, const char *marking_key,
+                 GString *text)
 {
     const MskProtection *sum = &cover->sum;
     unsigned n = msk_protection_total(sum) - sum->n_excluded;
@@ -126,12 +153,7 @@ judge_protection(const MskHostsView *view, const Cover *cover, GString *text)
                             : "Not known: no engine runs the checks; see [checks] interval.");
         return "unknown";
     }
-    g_string_append_printf(text, "%u of %u instance%s protected.", sum->n_protected, n,
-                           n == 1 ? " is" : "s are");
-    if (sum->n_excluded > 0) {
-        g_string_append_printf(text, " %u more %s excluded.", sum->n_excluded,
-                               sum->n_excluded == 1 ? "is" : "are");
-    }
+    tell_counts(sum, marking_key, text);
     if (cover->n_unknown > 0) {
         g_string_append_printf(text, " The last forecast lacks the instances of %u host%s.",
                                cover->n_unknown, cover->n_unknown == 1 ? "" : "s");
@@ -152,17 +174,22 @@ judge_protection(const MskHostsView *view, const Cover *cover, GString *text)
 }
 
 static json_t *
-describe_protection(const MskHostsView *view)
+describe_protection(const MskHostsView *view, const MskConfig *config)
 {
+    const char *key =
+        msk_config_string(config, "instance_failure", "ha_enabled_instance_metadata_key");
     Cover cover = sum_up_protection(view);
     g_autoptr(GString) text = g_string_new(NULL);
     json_t *object = msk_protection_json(&cover.sum);
 
-    msk_json_put(object, "state", json_string(judge_protection(view, &cover, text)));
+    msk_json_put(object, "state", json_string(judge_protection(view, &cover, key, text)));
     msk_json_put(object, "text", json_string(text->str));
     msk_json_put(object, "hosts_not_verified", json_integer(cover.n_unverified));
     msk_json_put(object, "hosts_not_known", json_integer(cover.n_unknown));
     msk_json_put(object, "time", msk_json_time(view->protection.forecast->made_at.wall_us));
+    msk_json_put(object, "evacuated_after_host_failure", json_integer(cover.sum.n_evacuated));
+    msk_json_put(object, "restarted_after_crash", json_integer(cover.sum.n_restarted));
+    msk_json_put(object, "not_marked", json_integer(cover.sum.n_not_marked));
     return object;
 }
 
@@ -329,7 +356,7 @@ msk_view_summary(const MskViewQuery *query, GError **error)
         {"down", describe_down(&totals)},
         {"needs", json_incref(needs.list)},
         {"needs_total", json_integer(needs.n)},
-        {"protection", describe_protection(&view)},
+        {"protection", describe_protection(&view, query->config)},
         {"findings", count_findings(findings.findings)},
         {"states", states},
         {"segments", describe_segments(&view, segments, sources, &needs)},

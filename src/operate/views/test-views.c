@@ -63,16 +63,18 @@ test_a_lapse_changes_the_stored_counts(void)
                                           [MSK_COUNT_UNCERTAIN] = 3,
                                           [MSK_COUNT_UNCERTAIN_RESTARTED] = 1,
                                           [MSK_COUNT_STAYS] = 2,
-                                          [MSK_COUNT_EXCLUDED] = 4}};
+                                          [MSK_COUNT_EXCLUDED] = 4,
+                                          [MSK_COUNT_RESTARTED] = 9,
+                                          [MSK_COUNT_NOT_MARKED] = 8}};
     static const struct {
         bool has_lapse;
         bool has_restart_lapse;
         MskProtection expected;
     } cases[] = {
-        {false, false, {10, 3, 2, 4}},
-        {false, true, {3, 2, 10, 4}},
-        {true, false, {0, 0, 15, 4}},
-        {true, true, {0, 0, 15, 4}},
+        {false, false, {10, 3, 2, 4, 10, 9, 8}},
+        {false, true, {3, 2, 10, 4, 10, 0, 8}},
+        {true, false, {0, 0, 15, 4, 0, 9, 8}},
+        {true, true, {0, 0, 15, 4, 0, 0, 8}},
     };
 
     for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {

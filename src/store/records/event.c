@@ -87,6 +87,11 @@ static const MskEventType types[MSK_N_EVENT_KINDS] = {
     [MSK_EVENT_INSTANCE_DROPPED] =
         {"instance_dropped", "Instance {instance} needs no recovery on host {host}, as {reason}",
          NO_TASK, 0},
+    [MSK_EVENT_ISOLATION_ENDED] = {"isolation_ended",
+                                   "The instances of host {host} no longer count as working",
+                                   NO_TASK, 0},
+    [MSK_EVENT_HOST_BOOTED] = {"host_booted",
+                               "Host {host} has booted, and had announced no shutdown", NO_TASK, 0},
 
     /* upstream */
     [MSK_EVENT_STOPPING] = {"stopping", "Stopping instance: {instance}", STOP, 0},

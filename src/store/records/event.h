@@ -59,6 +59,9 @@ typedef enum {
     MSK_EVENT_INSTANCE_DOWN, /* "failure" is a name of MskFailure, and "failed_us" its time */
     MSK_EVENT_INSTANCE_RUNS,
     MSK_EVENT_INSTANCE_DROPPED,
+    /* It dates such outages. "heard_us" is the last check-in before it, "due_us" the missed one. */
+    MSK_EVENT_HOST_BOOTED,
+    MSK_EVENT_ISOLATION_ENDED, /* and the host is still missing, so its instances are down now */
 
     /* The recovery of an instance. */
     MSK_EVENT_STOPPING,
@@ -129,7 +132,7 @@ typedef enum {
     MSK_EVENT_LAST_RESORT,
     MSK_EVENT_EVACUATION_LOST,
     MSK_EVENT_REQUEST_QUEUED,
-    MSK_EVENT_MOVE_SUCCEEDED,
+    MSK_EVENT_MOVE_SUCCEEDED, /* "running_us" if the engine has noticed that late */
     MSK_EVENT_MOVE_IGNORED,
     MSK_EVENT_MOVE_FAILED,
     MSK_EVENT_MOVES_SUCCEEDED,

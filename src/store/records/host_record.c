@@ -72,6 +72,14 @@ msk_host_is_proven_off(const MskHostRecord *self)
 }
 
 bool
+msk_host_is_isolated(const MskHostRecord *self)
+{
+    return self->evidence.absence != MSK_ABSENCE_NONE && self->evidence.proof_kind == NULL &&
+           (self->evidence.isolated_at.us != 0 ||
+            g_strcmp0(self->waits_for, MSK_WAITS_WHILE_ISOLATED) == 0);
+}
+
+bool
 msk_host_has_old_guests(const MskHostRecord *self)
 {
     return self->evidence.refuted_at.us != 0 && self->storage.cut_off != NULL;

@@ -199,6 +199,12 @@ void msk_host_record_clear_suspicion(MskHostRecord *self);
  *  nothing has cast doubt on. */
 bool msk_host_is_proven_off(const MskHostRecord *self);
 
+#define MSK_WAITS_WHILE_ISOLATED "isolated" /* in MskHostRecord.waits_for */
+
+/** msk_host_is_isolated: whether it is missing, but known to run: by its storage heartbeat, or
+ *  because its cluster still sees it. */
+bool msk_host_is_isolated(const MskHostRecord *self);
+
 /** msk_host_has_old_guests: see engine/failure/old_guests.h. */
 bool msk_host_has_old_guests(const MskHostRecord *self);
 

@@ -36,8 +36,6 @@ MskStoreResult msk_store_hosts_with_overrides(MskStore *self, GPtrArray **ret,
 MskStoreResult msk_store_hosts_lost_since(MskStore *self, MskRecordTime since, GPtrArray **ret,
                                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-#define MSK_WAITS_WHILE_ISOLATED "isolated" /* in MskHostRecord.waits_for */
-
 /* All records that are not at rest. Its size depends on the number of failures only. */
 typedef struct {
     MskRecordTime now;

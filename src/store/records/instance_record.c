@@ -65,6 +65,25 @@ msk_instance_record_set_run(MskInstanceRecord *self, MskRun run)
 }
 
 void
+msk_instance_record_leave_down(MskInstanceRecord *self, const char *reason, MskRecordTime now)
+{
+    msk_instance_record_enter(self, MSK_AT_REST, msk_down_was_lost_with_host(self) ? NULL : reason,
+                              now);
+}
+
+bool
+msk_instance_is_left_down(const MskInstanceRecord *self)
+{
+    return self->state == MSK_AT_REST && self->reason != NULL;
+}
+
+bool
+msk_instance_has_run_since(const MskInstanceRecord *self)
+{
+    return self->run.number > self->failed_run;
+}
+
+void
 msk_instance_record_give_up(MskInstanceRecord *self, bool is_host_missing, MskRecordTime now)
 {
     if (is_host_missing) {

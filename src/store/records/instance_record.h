@@ -72,7 +72,7 @@ typedef struct {
     MskDownState state;
     MskDownNeed need;
     MskRecordTime since; /* in this state */
-    char *reason;        /* (nullable) why it still waits, for operators */
+    char *reason;        /* (nullable) why it still waits, or was left down; for operators */
 
     bool is_given_up;        /* by an operator, until its next failure */
     bool is_outage_given_up; /* the end of a storage outage is still to come, and is part of that */
@@ -123,6 +123,7 @@ typedef struct {
     MskOutageResult result;
     const char *reason; /* (static) of LEFT_DOWN and DROPPED */
     MskWallTime at;     /* 0: now */
+    const char *target; /* (static) (nullable) of DROPPED: the other host on which it runs */
 } MskOutageEnd;
 
 /** msk_instance_record_new: Returns: one at rest, of an instance of which nothing is known. */
@@ -138,6 +139,16 @@ void msk_instance_record_set_run(MskInstanceRecord *self, MskRun run);
  *  attempts. */
 void msk_instance_record_enter(MskInstanceRecord *self, MskDownState state, const char *reason,
                                MskRecordTime now);
+
+/** msk_instance_record_leave_down: it comes to rest, as the options do not restart it. */
+void msk_instance_record_leave_down(MskInstanceRecord *self, const char *reason, MskRecordTime now);
+
+/** msk_instance_is_left_down: whether that was after a crash or a hang, and the engine has not seen
+ *  since that it runs or is gone; see engine/instance/left_watch.h. */
+bool msk_instance_is_left_down(const MskInstanceRecord *self);
+
+/** msk_instance_has_run_since: whether its monitor has reported a run after the one that failed. */
+bool msk_instance_has_run_since(const MskInstanceRecord *self);
 
 /** msk_instance_record_give_up: an operator does not want it back from its present failure.
  *  engine/core/instance_notice.c says which notices are still part of that. */

@@ -210,6 +210,18 @@ msk_store_down_list(MskStore *self, const char *host_uuid, GPtrArray **ret, GErr
                             MSK_DB_NO_ARGS, ret, error);
 }
 
+MskStoreResult
+msk_store_left_down(MskStore *self, GPtrArray **ret, GError **error)
+{
+    return msk_columns_list(self, &table,
+                            WHERE
+                            "d.state = 'at_rest' AND d.reason IS NOT NULL AND d.reported_at > "
+                            "? + " MSK_SELECT_CLOCK_AHEAD
+                            " AND EXISTS (SELECT 1 FROM hosts h WHERE h.uuid = d.host_uuid "
+                            "AND h.deleted = 0)",
+                            MSK_DB_ARGS(MSK_DB_I(g_get_real_time() - G_TIME_SPAN_DAY)), ret, error);
+}
+
 static void *
 read_crashed(MskDbStatement *row)
 {

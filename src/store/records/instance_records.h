@@ -12,6 +12,11 @@
 #include "store/records/claims.h"
 #include "store/records/instance_record.h"
 
+/** msk_store_left_down: those of msk_instance_is_left_down() that have failed within a day.
+ *  @ret: (out) (transfer full) (element-type MskInstanceRecord) Returns: DONE. */
+MskStoreResult msk_store_left_down(MskStore *self, GPtrArray **ret,
+                                   GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 /** msk_store_down_and_crashed: what operators are shown as down. That is the next list, and a
  * record at rest for each instance that lies crashed on a plain KVM host and gets no recovery. */
 MskStoreResult msk_store_down_and_crashed(MskStore *self, GPtrArray **ret,

@@ -11,7 +11,9 @@
 
 #define STRAY_EXPIRY_US        (INT64_C(300) * G_USEC_PER_SEC)
 #define HOST_MONITOR_EXPIRY_US (INT64_C(86400) * G_USEC_PER_SEC)
-#define MAX_EXPIRED            "200" /* in one transaction */
+#define FOUND_MISSING_US                                                                           \
+    (INT64_C(300) * G_USEC_PER_SEC) /* a dead host is, while others are heard */
+#define MAX_EXPIRED "200"           /* in one transaction */
 
 #define READ_SENDERS(db, where, error, ...)                                                        \
     msk_columns_query(db, &table, MSK_FROM_SENDERS where, MSK_DB_ARGS(__VA_ARGS__), error)
@@ -618,6 +620,42 @@ has_booted_since_runs(const Arrival *self)
     return has_booted;
 }
 
+/* The stamp of the last check-in is replaced, and reports need it as the start of the
+ * outage. But if other hosts were heard for long after it, either the engines have dated the
+ * failure themselves, or only the monitor was dead. */
+static bool
+write_boot(MskDb *db, const Arrival *self, const MskRecordClock *clock, GError **error)
+{
+    const MskSenderRow *last = self->last;
+    int64_t witness = 0;
+
+    if (!has_runs_of_other_boot(self, last) || last->is_shutting_down || last->interval_s == 0) {
+        return true;
+    }
+    int found = msk_db_number(db,
+                              "SELECT m.id" MSK_FROM_SENDERS
+                              " WHERE m.host_uuid <> '' AND m.host_uuid <> ? AND s.unbroken_since "
+                              "<= ? AND s.seen_at > ? LIMIT 1",
+                              MSK_DB_ARGS(MSK_DB_T(self->host.uuid), MSK_DB_I(last->seen_at.us),
+                                          MSK_DB_I(last->seen_at.us + FOUND_MISSING_US)),
+                              &witness, error);
+
+    if (found != 0) {
+        return found > 0;
+    }
+    g_autoptr(MskEvent) event =
+        msk_event_new(MSK_EVENT_HOST_BOOTED, MSK_DETAILS("host", self->host.name));
+    int64_t heard_us = clock->wall.wall_us - msk_age_us(last->seen_at, clock->now);
+
+    event->at_us = clock->wall.wall_us;
+    event->host_uuid = g_strdup(self->host.uuid);
+    msk_event_set_time(event, "heard_us", heard_us);
+    msk_event_set_time(event, "due_us",
+                       heard_us +
+                           (int64_t) (last->interval_s + MSK_STAMP_GRACE_S) * G_USEC_PER_SEC);
+    return msk_store_write_event(db, event, error);
+}
+
 static bool
 write_system_uuid(MskDb *db, const Arrival *self, GError **error)
 {
@@ -661,6 +699,7 @@ write_change(MskDb *db, Arrival *self, MskRecordClock *clock, GError **error)
                                  clock->now, error) &&
            write_sender(db, self, *id, clock->now, error) &&
            (check_in->kind != MSK_SENDER_HOST_MONITOR || write_view(db, self, *id, error)) &&
+           (!is_of_host || write_boot(db, self, clock, error)) &&
            (!is_of_host || write_system_uuid(db, self, error)) &&
            (!is_of_host || write_uplinks(db, self, clock, error)) &&
            (!is_of_host || msk_store_write_runs(db, self->host.uuid, check_in,

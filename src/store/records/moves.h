@@ -39,6 +39,7 @@ typedef struct {
     MskWish wish;
     MskOffCause off_cause; /* with STOPPED */
     bool locked;           /* by the engine */
+    int64_t running_us;    /* not stored: when it arrived, if that was well before end_us; or 0 */
 } MskMoveRow;
 
 void msk_move_row_free(MskMoveRow *self);

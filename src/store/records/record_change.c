@@ -127,7 +127,10 @@ write_outage(MskDb *db, const MskInstanceRecord *before, const MskRecordChange *
             msk_event_set_time(event, "back_by_us", change->back_by.wall_us);
         }
     } else if (end->result != MSK_OUTAGE_UNSAID) {
-        event = msk_event_new(ends[end->result], MSK_DETAILS("reason", end->reason));
+        event =
+            msk_event_new(ends[end->result],
+                          MSK_DETAILS("reason", end->reason, "target", end->target, "was_left_down",
+                                      msk_instance_is_left_down(before) ? "true" : NULL));
         event->at_us = end->at.wall_us;
     } else {
         return true;
@@ -387,6 +390,10 @@ msk_store_change_records(MskDb *db, MskRecordClock *clock, const MskClaimRef *re
     }
     const MskHost *host = ret->host->host;
 
+    if (msk_host_is_isolated(around.host_before) && !msk_host_is_isolated(ret->host) &&
+        ret->host->evidence.absence != MSK_ABSENCE_NONE) {
+        msk_record_change_add_event(&change, MSK_EVENT_ISOLATION_ENDED, NULL);
+    }
     /* Only an engine begins an attempt, or stores an intent. */
     g_assert(ref != NULL ||
              (payload == NULL && change.move == NULL && change.requested.wish == MSK_WISH_UNKNOWN));

@@ -20,8 +20,10 @@ typedef enum {
     /* Of the first two, those that the options also ask to restart after a crash. */
     MSK_COUNT_RECOVERED_RESTARTED,
     MSK_COUNT_UNCERTAIN_RESTARTED,
-    MSK_COUNT_RUNNING, /* of all, those that should run */
-    MSK_N_COUNTS,      /* keep last; the order is stored */
+    MSK_COUNT_RUNNING,    /* of all, those that should run */
+    MSK_COUNT_RESTARTED,  /* of all, those that can be restarted after a crash */
+    MSK_COUNT_NOT_MARKED, /* of all, those whose restart the options do not ask for */
+    MSK_N_COUNTS,         /* keep last; the order is stored */
 } MskForecastCount;
 
 typedef struct {

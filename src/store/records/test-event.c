@@ -22,7 +22,7 @@ test_every_kind_has_a_name_and_a_text(void)
                         "x", "target", "x", "task", "x", "time", "x", "until", "x", "user", "x",
                         "way", "x", "step", "x", "work", "x", "proof", "x", "segment", "x",
                         "changes", "x", "role", "x", "token", "x", "source", "x", "summary", "x",
-                        "victim", "x", "device", "x", "old", "x"));
+                        "victim", "x", "device", "x", "old", "x", "exclusion", "x"));
 
         g_test_message("kind %d", (int) kind);
         g_assert_nonnull(type->name);

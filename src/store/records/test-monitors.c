@@ -876,6 +876,39 @@ test_heartbeat_of_an_ended_monitor(Site *self, G_GNUC_UNUSED const void *data)
     g_assert_false(contact(self, self->cmp1).heartbeat.works);
 }
 
+/* The host's monitor is silent for 20 minutes, and then checks in from another boot. */
+static void
+test_boots(Site *self, G_GNUC_UNUSED const void *data)
+{
+    static const struct {
+        const char *boot;
+        bool is_announced;
+        bool is_peer_heard;
+        int64_t n_events; /* so far */
+    } cases[] = {{"after-a-dead-monitor", false, true, 0},
+                 {"after-a-shutdown", true, false, 0},
+                 {"after-a-power-cut", false, false, 1}};
+    g_autoptr(MskCheckIn) own = monitor(INSTANCES, "cmp1", "m1");
+    g_autoptr(MskCheckIn) peer = monitor(INSTANCES, "cmp2", "m2");
+
+    for (size_t i = 0; i < G_N_ELEMENTS(cases); i++) {
+        own->is_shutting_down = cases[i].is_announced;
+        own->counter++;
+        (void) send(self, peer);
+        (void) send(self, own);
+        for (unsigned minute = 0; minute < 20; minute++) {
+            pass(self, 60);
+            g_assert_true(!cases[i].is_peer_heard || send(self, peer) == MSK_CHECK_IN_UNCHANGED);
+        }
+        own->is_shutting_down = false;
+        set_boot(own, cases[i].boot);
+        (void) send(self, own);
+        g_assert_cmpint(
+            number(self, "SELECT COUNT(*) FROM masakari_c_events WHERE kind = 'host_booted'"), ==,
+            cases[i].n_events);
+    }
+}
+
 #define ADD(name, test) g_test_add("/monitors/" name, Site, NULL, set_up, test, tear_down)
 
 int
@@ -898,6 +931,7 @@ main(int argc, char **argv)
     ADD("interval-and-shutdown", test_interval_and_shutdown);
     ADD("heartbeat", test_heartbeat);
     ADD("the-heartbeat-of-an-ended-monitor-does-not-count", test_heartbeat_of_an_ended_monitor);
+    ADD("a-boot-keeps-the-last-check-in", test_boots);
     ADD("peers", test_peers);
     ADD("cluster", test_cluster);
     ADD("corosync", test_corosync);

@@ -223,8 +223,23 @@ def test_the_count_follows_an_evacuation():
 def test_an_unmarked_crash_is_mentioned_by_all():
     with rack() as site:
         site.services.options["instance_failure"]["process_all_instances"] = "false"
+        site.services.options["checks"].update(interval=3600, older_monitors="true")
+        site.nova.boot("cmp2", "pet", metadata={"HA_Enabled": "True"})
+        cattle = site.nova.boot("cmp3", "cattle")
         site.engine()
-        site.end(site.report("cmp3", site.nova.boot("cmp3", "cattle")))
+        wait_for_gauge(site, "masakari_instances_protected", {"host_failure": 5, "crash": 1})
+        assert gauge(site, "masakari_instances_not_marked") == {"": 4}
+        advice = "4 are not marked for a restart: give them the metadata HA_Enabled=True"
+        assert ("5 of 5 instances are protected against a host failure. 1 of 5 are restarted after"
+                f" a crash. {advice}") in shown(site, "summary", "--live")["protection"]["text"]
+        line, = [one for one in shown(site, "doctor") if one["subject"] == "coverage"]
+        assert line["level"].lower() in ("ok", "skipped") and advice in line["text"]
+
+        site.nova.crash(cattle)
+        site.end(site.report("cmp3", cattle))
         for words in ("hosts",), ("instances",), ("report", "--format", "text"):
             assert "1 instance was left down" in screen(site, *words), words
             assert shown(site, words[0])["instances_left_down"] == 1, words
+        assert "Start the instance" in screen(site, "incidents")
+        done(site.services, "instance give-up cattle")
+        assert shown(site, "incidents")["incidents"] == []

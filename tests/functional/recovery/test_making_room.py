@@ -55,7 +55,7 @@ def test_the_view_has_what_is_free_and_what_limits_the_failures(site):
 
     for one in site.nova.hosts.values():
         one.memory, one.cpus = 28 * GIB, 8
-    assert "1 of its 3 hosts may fail. If its 2 largest" in room(site)["segments"][0]["text"]
+    assert "1 of its 3 hosts may fail. If cmp" in room(site)["segments"][0]["text"]
     for one in site.nova.hosts.values():
         one.memory = 64 * GIB
     assert room(site)["segments"][0]["limit"] == "quorum"
