@@ -394,6 +394,8 @@ offer_start(const Offer *self)
               self->facts->is_device_silent
                   ? "When the host is repaired and its fence device answers again. You can also "
                     "switch it on by hand."
+              : self->wait.kind == MSK_WAIT_STARTUP
+                  ? "Unless it is off on purpose. It has not started by itself with the others."
                   : "When the host is repaired.");
     } else if (!has_work(self->facts, MSK_WORK_POWER_ON)) {
         g_autoptr(GString) text = g_string_new(self->facts->boot_warning);
