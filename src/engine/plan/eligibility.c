@@ -9,7 +9,7 @@ msk_eligibility_new(const MskCloud *cloud, char **traits)
     MskEligibility *self = g_new0(MskEligibility, 1);
 
     self->traits = g_strdupv(traits);
-    self->n_hosts = self->n_eligible = cloud->hosts->len;
+    self->n_hosts = self->n_eligible = msk_cloud_next_index(cloud);
     self->mismatches = g_new0(uint8_t, self->n_hosts + 1);
     return self;
 }

@@ -101,7 +101,7 @@ typedef enum { MSK_WAY_NONE, MSK_WAY_ANY_HOST, MSK_WAY_RESERVED } MskWay;
 /* A host: the source of its own instances, and a target for others. */
 typedef struct {
     char *name;
-    unsigned index;     /* in MskCloud.hosts */
+    unsigned index;     /* rises along MskCloud.hosts */
     char *uuid;         /* (nullable) NULL: it is in no segment */
     char *segment_uuid; /* (nullable) */
     char *segment_name; /* (nullable) */
@@ -166,6 +166,15 @@ typedef struct {
     bool has_scheduler;      /* which chooses among all hosts, whatever their segments */
     bool spares_last_resort; /* a host with a drawback takes no instances at all */
 } MskCloud;
+
+/** msk_cloud_next_index: Returns: the size of a table by MskTarget.index. Hosts can be removed. */
+static inline unsigned
+msk_cloud_next_index(const MskCloud *self)
+{
+    const GPtrArray *hosts = self->hosts;
+
+    return hosts->len > 0 ? ((const MskTarget *) hosts->pdata[hosts->len - 1])->index + 1 : 0;
+}
 
 typedef enum { MSK_FATE_RECOVERED, MSK_FATE_UNCERTAIN, MSK_FATE_STAYS } MskFate;
 

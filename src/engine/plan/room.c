@@ -218,6 +218,10 @@ msk_room_choose(const MskRoom *self, const MskDemand *demand)
     unsigned pending[sizeof(unsigned) * CHAR_BIT + 1] = {0}; /* one position for each level */
     unsigned n_pending = 1;
     MskSlot *best = NULL;
+    /* Most hosts can be outside an aggregate, so those are passed over without the full check. */
+    const MskEligibility *eligibility = demand->instance->eligibility;
+    bool may_be_outside = demand->may_leave_aggregate || demand->reserved != NULL;
+    unsigned fatal = MSK_WRONG_TRAITS | (may_be_outside ? 0 : MSK_OUTSIDE_AGGREGATE);
 
     while (n_pending > 0) {
         unsigned position = pending[--n_pending];
@@ -226,7 +230,8 @@ msk_room_choose(const MskRoom *self, const MskDemand *demand)
             continue;
         }
         g_assert(self->heap[position] != NULL);
-        if (msk_room_check(self, demand, self->heap[position]) == MSK_FITS) {
+        if ((msk_mismatches(eligibility, self->heap[position]->host) & fatal) == 0 &&
+            msk_room_check(self, demand, self->heap[position]) == MSK_FITS) {
             best = self->heap[position];
         } else {
             pending[n_pending++] = 2 * position + 2;
@@ -241,7 +246,8 @@ msk_room_choose(const MskRoom *self, const MskDemand *demand)
 void
 msk_room_init(MskRoom *self, const MskCloud *cloud, const GPtrArray *failed)
 {
-    g_autoptr(GHashTable) is_failed = g_hash_table_new(NULL, NULL);
+    /* A forecast makes a room for each host, so a hash table would be too slow. */
+    g_autofree bool *is_failed = g_new0(bool, msk_cloud_next_index(cloud) + 1);
 
     *self = (MskRoom){
         .cloud = cloud,
@@ -249,12 +255,12 @@ msk_room_init(MskRoom *self, const MskCloud *cloud, const GPtrArray *failed)
         .heap = g_new0(MskSlot *, cloud->hosts->len + 1),
         .arrivals = g_hash_table_new_full(NULL, NULL, NULL, (GDestroyNotify) g_ptr_array_unref)};
     for (unsigned i = 0; i < failed->len; i++) {
-        g_hash_table_add(is_failed, g_ptr_array_index(failed, i));
+        is_failed[((const MskTarget *) g_ptr_array_index(failed, i))->index] = true;
     }
     for (unsigned i = 0; i < cloud->hosts->len; i++) {
         const MskTarget *host = g_ptr_array_index(cloud->hosts, i);
 
-        if (!g_hash_table_contains(is_failed, host)) {
+        if (!is_failed[host->index]) {
             self->slots[self->n_slots] = (MskSlot){.host = host,
                                                    .is_room_known = host->is_room_known,
                                                    .free = host->free,

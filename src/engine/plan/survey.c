@@ -117,7 +117,7 @@ msk_survey_host(MskSurvey *self, const char *name)
     if (host == NULL) {
         host = g_new0(MskTarget, 1);
         host->name = g_strdup(name);
-        host->index = self->cloud.hosts->len;
+        host->index = msk_cloud_next_index(&self->cloud);
         host->obstacle = MSK_REASON_NO_SEGMENT;
         g_ptr_array_add(self->cloud.hosts, host);
         g_hash_table_insert(self->by_name, host->name, host);
