@@ -131,10 +131,10 @@ export function sortInstances(instances) {
 
 /** @param {Instance} instance @returns {Child[]} */
 function sizeCells({ memory_mib: mib, vcpus, priority, marked, start_order: order,
-                     start_delay: delay }) {
+                     start_delay: delay, move_for_room: mayMove }) {
     return [
         h("span.unbroken", null, memory(mib), vcpus !== null && `, ${count(vcpus, "vCPU")}`),
-        `${priority}${marked ? ", marked" : ""}`,
+        `${priority}${marked ? ", marked" : ""}${mayMove === false ? ", not moved for room" : ""}`,
         typeof order === "number" ? `${order}${delay ? `, then ${delay} s` : ""}`
                                   : h("span.soft", null, "none")];
 }

@@ -271,6 +271,7 @@ interface Instance {
     priority: number;
     start_order: number | null;
     start_delay: number;
+    move_for_room: boolean;
     wanted: "running" | "stopped" | "error";
     restarted_after_crash: boolean;
     outcome: "recovered" | "uncertain" | "stays";

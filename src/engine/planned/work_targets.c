@@ -301,7 +301,7 @@ static void
 run_round(Placing *self, MskTarget *only, bool is_assumed)
 {
     const MskCloud *cloud = &self->survey->cloud;
-    g_autofree bool *was_usable = g_new(bool, cloud->hosts->len);
+    g_autofree bool *was_usable = g_new0(bool, cloud->hosts->len);
 
     self->only = only;
     if (!hold_other_rounds(self)) {

@@ -423,6 +423,7 @@ add_size(const MskForecastView *self, const MskInstance *instance, json_t *objec
                  is_of_nova
                      ? json_integer(needs[MSK_AMOUNT_VCPUS] + needs[MSK_AMOUNT_DEDICATED_CPUS])
                      : json_null());
+    msk_json_put(object, "move_for_room", json_boolean(!instance->stays_in_place));
 }
 
 static json_t *

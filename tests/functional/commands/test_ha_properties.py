@@ -9,7 +9,8 @@ from kit.product.forecast import run_status, what_if
 from kit.product.recovery_site import Site
 
 PROTECTED = {"masakari:HA_Enabled": "True", "masakari:HA_Priority": "50",
-             "masakari:HA_StartOrder": "1", "masakari:HA_StartDelay": "600"}
+             "masakari:HA_StartOrder": "1", "masakari:HA_StartDelay": "600",
+             "masakari:HA_MoveForRoom": "False"}
 
 
 def test_a_flavor_protects_its_instances():
@@ -22,9 +23,11 @@ def test_a_flavor_protects_its_instances():
             "HA_Enabled": "False", "HA_Priority": "99", "HA_StartOrder": "2", "HA_StartDelay": "x"})
         nova.boot("cmp1", "typo", metadata={},
                   extra_specs={"masakari:HA_StartOrder": "-1", "HA_Enabled": "True"})
-        assert {name: [seen[key] for key in ("marked", "priority", "start_order", "start_delay")]
+        keys = "marked", "priority", "start_order", "start_delay", "move_for_room"
+        assert {name: [seen[key] for key in keys]
                 for name, seen in what_if(site.services, "cmp1")[1].items()} == {
-            "db": [True, 50, 1, 600], "own": [False, 50, 2, 600], "typo": [False, 0, None, 0]}
+            "db": [True, 50, 1, 600, False], "own": [False, 50, 2, 600, False],
+            "typo": [False, 0, None, 0, True]}
         one(doctor(site.services)[1], "WARNING", "metadata", "HA_StartDelay of own",
             "masakari:HA_StartOrder of typo")
 
