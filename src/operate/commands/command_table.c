@@ -305,7 +305,7 @@ const MskOperationType msk_operation_types[] = {
     {.line = {.name = "instance evacuate",
               .arguments = {"INSTANCE"},
               .options = {{"--yes", "Do not ask for confirmation"}, DRY_RUN, REASON, JSON},
-              .summary = "Evacuate an instance that is excluded, or has a local disk",
+              .summary = "Evacuate an instance despite an exclusion or local disk",
               .help =
                   "It applies only with Nova, and only until the power-on of the failed host is "
                   "ordered. WARNING: the instance loses the data on its local disks. The "
