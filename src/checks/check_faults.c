@@ -57,6 +57,7 @@ msk_host_setup(const MskCheckRun *run, const MskHostDevices *devices)
                           .verified = reach_of(devices->plan, true),
                           .has_device = devices->mistake != NULL,
                           .has_nova = !run->site->has_inventory,
+                          .requires_proof = run->engine->host.requires_proof,
                           .falls_back = run->engine->fence_fallback,
                           .fences_silent_hosts = run->engine->host.fences_silent_hosts,
                           .limits_isolation = run->engine->host.isolation_timeout_us > 0};

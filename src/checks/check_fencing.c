@@ -503,20 +503,30 @@ report_unknown(MskCheck *self, const MskNames *hosts)
     }
 }
 
+static const char *
+risk_without_device(const MskCheckRun *run)
+{
+    return run->engine->host.requires_proof
+               ? "no instance is evacuated until an operator confirms that the host is off"
+               : run->site->no_fence_device_risk;
+}
+
 static void
 report_unfenced(MskCheck *self, const MskHost *host)
 {
-    const MskSiteKind *site = self->run->site;
+    MskFindingLevel level = self->run->engine->host.requires_proof
+                                ? MSK_FINDING_PROBLEM
+                                : self->run->site->no_fence_device;
 
     /* Only doctor mentions a single host, as no other could take its instances. */
     msk_found(self->findings,
-              MSK_AS(MSK_FOUND_HOST_NOT_FENCEABLE, .host = host, .level = site->no_fence_device,
+              MSK_AS(MSK_FOUND_HOST_NOT_FENCEABLE, .host = host, .level = level,
                      .lapse = MSK_LAPSE_NO_FENCING,
                      .wait = self->run->facts.hosts->len == 1 ? MSK_NEVER_STORED : 0),
               has_no_cluster(&self->run->facts)
                   ? "give each host a device in [fencing] devices_file"
                   : "give each host a device in [fencing] devices_file, or in Pacemaker",
-              "no device for " MSK_HOST ": %s", site->no_fence_device_risk);
+              "no device for " MSK_HOST ": %s", risk_without_device(self->run));
 }
 
 static bool
@@ -541,7 +551,7 @@ judge_lone_blocklist(MskCheck *self, const MskHost *host)
                   "give each host a device that powers it off, or set [fencing] accept_blocklist",
                   "the only device of " MSK_HOST " is Ceph's blocklist, which is not accepted as "
                   "proof: %s",
-                  self->run->site->no_fence_device_risk);
+                  risk_without_device(self->run));
     }
 }
 

@@ -6,6 +6,7 @@
 #include "config/config_source.h"
 #include "config/config_template.h"
 #include "config/config_value.h"
+#include "config/default_sets.h"
 #include "config/observer_option.h"
 #include "config/log_mask.h"
 
@@ -31,8 +32,9 @@ typedef struct {
     const MskConfigFiles *files;
     const MskConfigSources *sources;
     MskConfig *config;
-    State *states;      /* one for each option */
-    GPtrArray *notices; /* char * */
+    const MskDefaultSet *defaults; /* (nullable) that [DEFAULT] defaults selects */
+    State *states;                 /* one for each option */
+    GPtrArray *notices;            /* char * */
 } Loader;
 
 /* The context for resolving a $name inside the value of @option. */
@@ -337,7 +339,7 @@ resolve(Loader *loader, size_t position, GError **error)
     value = g_atomic_rc_box_new0(MskConfigValue);
     value->option = option;
     loader->config->values[position] = value;
-    if (msk_config_find(loader->files, loader->sources, option, &given)) {
+    if (msk_config_find(loader->files, loader->sources, loader->defaults, option, &given)) {
         if (!parse_given(loader, option, &given, value, error)) {
             return false;
         }
@@ -367,6 +369,24 @@ check_observer(const Loader *loader, const MskOption *option, GError **error)
                                        error);
 }
 
+/* It comes first, because other options depend on it. */
+static bool
+select_defaults(Loader *loader, GError **error)
+{
+    const MskConfig *config = loader->config;
+
+    for (size_t i = 0; i < config->options->len; i++) {
+        if (option_at(config->options, i) != msk_defaults_option()) {
+            continue;
+        }
+        if (!resolve(loader, i, error)) {
+            return false;
+        }
+        loader->defaults = msk_default_set_find(config->values[i]->string);
+    }
+    return true;
+}
+
 MskConfig *
 msk_config_load(MskConfigSchema *schema, const MskConfigSources *sources, GError **error)
 {
@@ -388,6 +408,9 @@ msk_config_load(MskConfigSchema *schema, const MskConfigSources *sources, GError
     states = g_new0(State, n_options);
     loader = (Loader){
         .files = files, .sources = sources, .config = config, .states = states, .notices = notices};
+    if (!select_defaults(&loader, error)) {
+        return NULL;
+    }
     for (size_t i = 0; i < n_options; i++) {
         if (!resolve(&loader, i, error) || !check_observer(&loader, options[i], error)) {
             return NULL;
@@ -552,6 +575,14 @@ msk_config_flow(const MskConfig *self, const char *group, const char *name, cons
     const MskConfigValue *value = get(self, group, name, 1u << MSK_OPTION_FLOW);
 
     return list_or_empty(value->is_set ? g_hash_table_lookup(value->table, stage) : NULL);
+}
+
+bool
+msk_config_has_option(const MskConfig *self, const char *group, const char *name)
+{
+    g_autofree char *full = g_strdup_printf("%s.%s", group, name);
+
+    return g_hash_table_contains(self->index, full);
 }
 
 bool

@@ -158,6 +158,8 @@ GHashTable *msk_config_dict(const MskConfig *self, const char *group, const char
 /** msk_config_flow: for FLOW. @stage: "pre", "main" or "post". Returns: task names, never NULL. */
 const char *const *msk_config_flow(const MskConfig *self, const char *group, const char *name,
                                    const char *stage);
+/** msk_config_has_option: whether it is registered; this one asserts nothing. */
+bool msk_config_has_option(const MskConfig *self, const char *group, const char *name);
 /** msk_config_is_set: whether it has a value, given or default. */
 bool msk_config_is_set(const MskConfig *self, const char *group, const char *name);
 /** msk_config_is_given: whether the option was set explicitly, even to its default. */

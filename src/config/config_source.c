@@ -241,13 +241,15 @@ find_in_files(const MskConfigFiles *files, const MskOption *option, const char *
 }
 
 static bool
-find_default(const MskOption *option, MskConfigGiven *ret)
+find_default(const MskDefaultSet *set, const MskOption *option, MskConfigGiven *ret)
 {
-    if (option->initial == NULL) {
+    const MskDefault *later = msk_default_of(set, option);
+    const char *text = later != NULL ? later->value : option->initial;
+
+    if (text == NULL) {
         return false;
     }
-    ret->texts = option->type == MSK_OPTION_MULTI ? g_strsplit(option->initial, "\n", -1)
-                                                  : one_text(option->initial);
+    ret->texts = option->type == MSK_OPTION_MULTI ? g_strsplit(text, "\n", -1) : one_text(text);
     ret->where = g_strdup("default");
     ret->is_default = true;
     return true;
@@ -255,13 +257,13 @@ find_default(const MskOption *option, MskConfigGiven *ret)
 
 bool
 msk_config_find(const MskConfigFiles *files, const MskConfigSources *sources,
-                const MskOption *option, MskConfigGiven *ret)
+                const MskDefaultSet *defaults, const MskOption *option, MskConfigGiven *ret)
 {
     g_autofree char *name = g_strdup_printf("%s.%s", option->group, option->name);
 
     return find_override(sources, name, ret) ||
            (sources->use_environment && find_environment(option, ret)) ||
-           find_in_files(files, option, name, ret) || find_default(option, ret);
+           find_in_files(files, option, name, ret) || find_default(defaults, option, ret);
 }
 
 void

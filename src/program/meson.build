@@ -8,7 +8,7 @@ program = static_library('program', 'command.c', 'command_help.c', 'command_line
   include_directories: inc, dependencies: program_dependencies)
 program_dep = declare_dependency(link_with: program, dependencies: program_dependencies)
 
-foreach name : ['command_line', 'compute_new', 'exit', 'program_args']
+foreach name : ['command_line', 'compute_new', 'defaults', 'exit', 'program_args']
   test(name, executable('test-' + name, 'test-@0@.c'.format(name), dependencies: program_dep),
     protocol: 'tap', args: ['--tap'], env: test_env, suite: ['unit', 'program'])
 endforeach

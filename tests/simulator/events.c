@@ -143,6 +143,12 @@ slow_down_moves(G_GNUC_UNUSED SimHost *host)
 }
 
 static void
+use_defaults(G_GNUC_UNUSED SimHost *host)
+{
+    sim_set_defaults("0.7");
+}
+
+static void
 heal_hosts(G_GNUC_UNUSED SimHost *host)
 {
     sim_set("host_failure.auto_power_on=true");
@@ -276,6 +282,7 @@ static const Kind kinds[] = {
     {"order-checked", BOTH, .percent = 100, .flag = &site.checks_start_order, .is_apart = true},
     {"all-devices", BOTH, give_all_hosts_devices, .percent = 100, .is_apart = true},
     {"shifted-devices", BOTH, shift_devices, .percent = 100, .is_third = true, .is_apart = true},
+    {"defaults-0.7", BOTH, use_defaults, .percent = 100, .is_apart = true},
     {"corosync", BOTH, .percent = 100, .flag = &cloud.has_corosync, .is_apart = true},
     {"ceph", BOTH, add_ceph, .percent = 70, .is_apart = true},
     {"default-storm-window", BOTH, .percent = 50, .flag = &site.has_default_storm_window,

@@ -76,7 +76,8 @@ host_monitors_go_blind(SimHost *host)
     site.is_cluster_unseen = false;
 }
 
-/* With Nova, a reported host without a fence device is evacuated by its heartbeats alone. */
+/* With Nova, a reported host without a fence device is evacuated by its heartbeats alone, unless
+ * proof is required. */
 void
 host_freezes(SimHost *host)
 {
@@ -84,7 +85,8 @@ host_freezes(SimHost *host)
 
     if (!sim_has_runs() || host->off || host->compute_dead || host->libvirtd_down ||
         host->monitor_dead || host == site.engine_host ||
-        sim_exempt_if(!cloud.is_libvirt && host->fence == SIM_FENCE_NONE && !site.has_no_cluster,
+        sim_exempt_if(!cloud.is_libvirt && host->fence == SIM_FENCE_NONE && !site.has_no_cluster &&
+                          !sim_is_in_force("host_failure.require_proof=true"),
                       SIM_EXEMPT_SILENT_LIVING_HOST)) {
         return;
     }

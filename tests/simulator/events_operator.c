@@ -651,6 +651,15 @@ shows_wrong_device(const SimHost *host, const MskHostRecord *record)
                                             record->power.had_power && record->waits_for != NULL);
 }
 
+static bool
+needs_release(const MskHostRecord *record)
+{
+    return g_strcmp0(record->waits_for, "storm") == 0 &&
+           (site.storm_needs_release ||
+            (record->wait_reason != NULL &&
+             strstr(record->wait_reason, "majority_needs_release") != NULL));
+}
+
 static void
 attend_to(SimHost *host)
 {
@@ -670,8 +679,7 @@ attend_to(SimHost *host)
         sim_log("the operator makes sure that the fence devices are right");
         cloud.device_shift = 0;
         operator_releases(host);
-    } else if (g_strcmp0(record->waits_for, "storm") == 0 && site.storm_needs_release &&
-               chance(0.3)) {
+    } else if (needs_release(record) && chance(0.3)) {
         operator_releases(host);
     } else if ((g_strcmp0(record->waits_for, "fencing") == 0 && !has_usable_device(host, record)) ||
                (site.has_no_cluster && !has_living_peer(host)) ||

@@ -16,7 +16,8 @@ enum {
     BLOCKLIST = 1 << 4,
     FENCES_SILENT = 1 << 5,
     LIMIT = 1 << 6,
-    N_SETUPS = 1 << 7,
+    PROOF = 1 << 7,
+    N_SETUPS = 1 << 8,
 };
 
 static MskHostSetup
@@ -32,6 +33,7 @@ setup_of(unsigned flags)
                           .has_device = (flags & (BMC | BLOCKLIST)) != 0,
                           .can_block = (flags & BLOCKLIST) != 0,
                           .has_nova = (flags & KVM) == 0,
+                          .requires_proof = (flags & PROOF) != 0,
                           .fences_silent_hosts = (flags & FENCES_SILENT) != 0,
                           .limits_isolation = (flags & LIMIT) != 0};
 }
@@ -45,7 +47,8 @@ add_site(GString *out, unsigned flags, MskFault fault)
                                         "heartbeats",
                                         "blocklist",
                                         "set host_failure.fence_silent_hosts=true",
-                                        "set host_failure.isolation_timeout=120"};
+                                        "set host_failure.isolation_timeout=120",
+                                        "set host_failure.require_proof=true"};
     static const char *const deeds[] = {[MSK_FAULT_CABLE] = "at 100 host isolated\n",
                                         [MSK_FAULT_FREEZE] = "at 100 host freezes\n",
                                         [MSK_FAULT_CORDS] =
@@ -116,7 +119,8 @@ main(void)
         for (MskFault fault = MSK_FAULT_CABLE; fault <= MSK_FAULT_CORDS; fault++) {
             bool is_needless =
                 ((flags & LIMIT) != 0 && (fault != MSK_FAULT_CABLE || (flags & HEARTBEAT) == 0)) ||
-                ((flags & COROSYNC) != 0 && (flags & FENCES_SILENT) != 0);
+                ((flags & COROSYNC) != 0 && (flags & FENCES_SILENT) != 0) ||
+                ((flags & PROOF) != 0 && (flags & ~HEARTBEAT) != (PROOF | COROSYNC));
 
             if (!is_needless) {
                 add_scenario(out, flags, fault);

@@ -82,6 +82,11 @@ foreach name, kinds : {'message': 'messages-followed,unmovable-instance,host-die
       protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
   endforeach
 endforeach
+foreach prefix, backend : {'': [], 'libvirt-': ['--libvirt']}
+  test(prefix + 'defaults-histories', histories,
+    args: backend + ['--histories=15', '--kinds=all,defaults-0.7'],
+    protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
+endforeach
 order_kinds = 'start-order,order-checked,check-ins,all-devices,cluster-fences,slight-clock-skew,'
 order_kinds += 'host-dies,host-reboots,host-shuts-down,power-cut,call-fails,stop,pause'
 foreach prefix, backend : {'': [], 'libvirt-': ['--libvirt']}

@@ -107,7 +107,7 @@ check_copies(const SimServer *server)
 static bool
 is_fenced_for_silence(const SimHost *host)
 {
-    return (sim_is_set(SIM_FENCE_SILENT_HOSTS) || sim_is_set(SIM_ACCEPT_BLOCKLIST)) &&
+    return (sim_is_in_force(SIM_FENCE_SILENT_HOSTS) || sim_is_set(SIM_ACCEPT_BLOCKLIST)) &&
            sim_looks_frozen(host);
 }
 

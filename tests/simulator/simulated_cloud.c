@@ -1550,7 +1550,7 @@ describe(SimServer *server)
     self->fault = g_strdup(
         server->vm_state == MSK_VM_ERROR && server->task_state == NULL ? server->failure : NULL);
     self->has_never_run = server->has_never_run;
-    self->has_image_disk = server->has_local_disk;
+    self->has_image_disk = server->has_image_disk || server->has_local_disk;
     if (server->is_excluded) {
         g_hash_table_insert(self->metadata, g_strdup("HA_Exclude"), g_strdup("True"));
     }

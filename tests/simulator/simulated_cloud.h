@@ -154,6 +154,7 @@ typedef struct {
     const SimHost *storage_failed_on; /* (nullable) */
     bool paused_by_storage;
     bool has_local_disk;    /* and none in Ceph */
+    bool has_image_disk;    /* Nova shows that its root disk is no volume, wherever that is */
     bool is_in_second_pool; /* which never fails */
     bool had_io_errors;     /* its present guest */
     unsigned reported_life; /* the life whose end a monitor has reported */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "config/default_sets.h"
 #include "engine/loop/engine.h"
 #include "engine/settings/engine_settings.h"
 #include "facts.h"
@@ -55,7 +56,8 @@ static void (*start_with_engine)(void); /* (nullable) */
 
 static char *directory;
 static GPtrArray *options;
-static MskStore *store; /* of the API and all engines */
+static const MskDefaultSet *defaults; /* (nullable) */
+static MskStore *store;               /* of the API and all engines */
 static const char *recovery_method;
 static char *segment_uuids[2];
 static SimOutput output;
@@ -547,6 +549,31 @@ bool
 sim_is_set(const char *option)
 {
     return options != NULL && g_ptr_array_find_with_equal_func(options, option, g_str_equal, NULL);
+}
+
+void
+sim_set_defaults(const char *name)
+{
+    g_autofree char *option = g_strconcat("DEFAULT.defaults=", name, NULL);
+
+    defaults = msk_default_set_find(name);
+    g_assert_nonnull(defaults);
+    sim_set(option);
+}
+
+bool
+sim_is_in_force(const char *option)
+{
+    for (size_t i = 0; defaults != NULL && i < defaults->n_rows; i++) {
+        const MskDefault *row = &defaults->rows[i];
+        g_autofree char *name = g_strconcat(row->group, ".", row->name, NULL);
+        g_autofree char *text = g_strconcat(name, "=", row->value, NULL);
+
+        if (g_str_equal(text, option) && !sim_has_option(name)) {
+            return true;
+        }
+    }
+    return sim_is_set(option);
 }
 
 void

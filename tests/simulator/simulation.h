@@ -93,6 +93,10 @@ bool sim_is_late(SimFault fault);
 void sim_set(const char *option);
 /** sim_is_set: whether sim_set() was called with exactly this text. */
 bool sim_is_set(const char *option);
+/** sim_set_defaults: sets [DEFAULT] defaults. The engines get only that line. */
+void sim_set_defaults(const char *name);
+/** sim_is_in_force: as sim_is_set(), but those defaults count too. */
+bool sim_is_in_force(const char *option);
 /** sim_has_option: whether it was called for the option @name, with any value. */
 bool sim_has_option(const char *name);
 /** sim_add_to_list: @value: (nullable) is added to the list that is the option @name. */

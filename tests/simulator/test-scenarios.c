@@ -1104,6 +1104,7 @@ set_server(SimServer *server, const char *word)
                  {"forbids-trait", &server->forbids_trait},
                  {"share", &server->has_share},
                  {"local-disk", &server->has_local_disk},
+                 {"image-disk", &server->has_image_disk},
                  {"second-pool", &server->is_in_second_pool},
                  {"never-ran", &server->has_never_run},
                  {"ignores-stops", &server->ignores_stops},
@@ -1312,6 +1313,8 @@ read_line(char **words)
         cloud.hosts[0].clock_us = duration(words[1]);
     } else if (strcmp(word, "devices") == 0) {
         sim_set(SIM_CHECK_DEVICES);
+    } else if (strcmp(word, "defaults") == 0) {
+        sim_set_defaults(words[1]);
     } else if (strcmp(word, "corosync") == 0) {
         cloud.has_corosync = true;
     } else if (strcmp(word, "heartbeats") == 0) {

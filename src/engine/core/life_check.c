@@ -14,7 +14,21 @@ typedef struct {
     MskRecordTime loss; /* to which the check refers */
     const MskRecoveryContext *context;
     bool is_in_storm;
+    MskMajority majority;
 } Finding;
+
+/* The hosts return one by one when the network is repaired, and the last ones must keep their wait.
+ */
+static bool
+join_majority(MskHostRecord *record, MskMajority majority)
+{
+    if (majority != MSK_MAJORITY_MISSING || !msk_host_state_is_undecided(record->state) ||
+        record->evidence.is_in_majority || record->wish.is_released) {
+        return false;
+    }
+    record->evidence.is_in_storm = record->evidence.is_in_majority = true;
+    return true;
+}
 
 static bool
 add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
@@ -35,6 +49,7 @@ add_finding(MskHostRecord *record, const Finding *self, MskRecordTime now)
                        !record->evidence.is_in_storm && !record->wish.is_released;
 
     record->evidence.is_in_storm = record->evidence.is_in_storm || joins_storm;
+    joins_storm = join_majority(record, self->majority) || joins_storm;
     if (msk_liveness_loss(record).us != self->loss.us ||
         (msk_engine_runs_on(self->context, record->host) &&
          !msk_life_check_has_sign(self->check))) {
@@ -234,7 +249,8 @@ msk_check_life(const MskRecoveryContext *context, const MskClaimRef *ref, const 
     if (!msk_host_is_alive(view->status)) {
         msk_read_beat(context, view->status, check);
     }
-    Finding finding = {check, msk_liveness_loss(view->status), context, view->is_in_storm};
+    Finding finding = {check, msk_liveness_loss(view->status), context, view->is_in_storm,
+                       view->majority};
 
     /* Mostly nothing is new, and the view's copy of the record shows that without a transaction. */
     if (!add_finding(view->status, &finding, view->now)) {

@@ -318,7 +318,8 @@ hold_further_devices(Fencing *self)
 {
     const MskGateFacts facts = {.settings = &self->evacuation->settings,
                                 .view = &self->view,
-                                .proof = msk_host_valid_proof(self->view.status, self->view.now)};
+                                .proof = msk_host_valid_proof(self->view.status, self->view.now),
+                                .beat = self->allowed != NULL ? self->allowed->beat : (MskBeat){0}};
 
     self->is_held =
         msk_is_held_by_storm(&facts) || has_been_found_isolated(self) || has_to_wait_now(self);

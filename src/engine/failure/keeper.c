@@ -75,6 +75,7 @@ msk_keeper_power_off_facts(const MskKeeper *self)
         .is_power_read = self->power_read_at.mono_us != 0,
         .has_power = self->has_power,
         .gain = self->gain,
+        .beat = self->check.beat,
     };
 }
 

@@ -128,11 +128,31 @@ is_past_limits(const MskHostRecord *status)
     return status->state != MSK_HOST_SUSPECT || status->wish.is_released;
 }
 
+/* A storage heartbeat counts as stopped only while the engine sees another one advance, so the
+ * control plane is not cut off then. */
+static bool
+waits_with_majority(const MskGateFacts *facts)
+{
+    const MskHostEvidence *evidence = &facts->view->status->evidence;
+
+    return facts->settings->majority_needs_release && evidence->proof_kind == NULL &&
+           facts->beat.verdict != MSK_BEAT_STOPPED &&
+           (facts->view->majority != MSK_MAJORITY_NONE || evidence->is_in_majority);
+}
+
+static bool
+skips_segment_storm(const MskGateFacts *facts)
+{
+    return facts->settings->proof_skips_segment_storm && !facts->settings->storm_needs_release &&
+           facts->proof.kind != MSK_PROOF_NONE;
+}
+
 static MskGateAnswer
 check_storm(const MskGateFacts *facts)
 {
     const MskHostView *view = facts->view;
-    bool in_segment = !msk_is_later(view->all.storm_until, view->segment.storm_until);
+    bool in_segment = !skips_segment_storm(facts) &&
+                      !msk_is_later(view->all.storm_until, view->segment.storm_until);
     const MskFailureCount *count = in_segment ? &view->segment : &view->all;
     int64_t until_us = msk_to_wall(count->storm_until, view->status->ahead_us).wall_us;
     bool needs_release = facts->settings->storm_needs_release;
@@ -145,6 +165,16 @@ check_storm(const MskGateFacts *facts)
         facts->proof.kind == MSK_PROOF_CONFIRMED ||
         view->status->wish.fence != MSK_FENCE_BY_RULES) {
         return quietly_open;
+    }
+    /* On a small site, the failures of one segment are also most of all hosts. */
+    if (skips_segment_storm(facts) && view->all.n_failed == view->segment.n_failed) {
+        return quietly_open;
+    }
+    if (waits_with_majority(facts)) {
+        return answer(MSK_GATE_CLOSED, 0,
+                      "more than half of all hosts went missing together, and no fence device says "
+                      "that they are off, so the control plane may be cut off. [host_failure] "
+                      "majority_needs_release holds the host until an operator releases it");
     }
     if (until_us == 0) {
         return needs_release && (view->is_in_storm || view->status->evidence.is_in_storm)
@@ -293,7 +323,10 @@ wait_for_next_change(const MskGateFacts *facts)
 static MskGateAnswer
 check_without_devices(const MskGateFacts *facts)
 {
-    if (facts->heartbeat_us > 0 && !needs_fence_device(facts)) {
+    bool lacks_required_proof =
+        facts->settings->requires_proof && facts->view->status->evidence.proof_kind == NULL;
+
+    if (facts->heartbeat_us > 0 && !needs_fence_device(facts) && !lacks_required_proof) {
         return quietly_open;
     }
     if (facts->proof.kind != MSK_PROOF_NONE) {

@@ -62,7 +62,7 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskGateAnswer, msk_gate_answer_clear)
  */
 MskGateAnswer msk_ask_gates(const MskGateFacts *facts, GArray *opened);
 
-/** msk_is_held_by_storm: asks that gate alone. It needs only settings, view and proof. */
+/** msk_is_held_by_storm: asks that gate alone. It needs settings, view, proof and beat. */
 bool msk_is_held_by_storm(const MskGateFacts *facts);
 
 /** msk_resume_command: Returns: (transfer full) the command that ends this pause. */

@@ -17,8 +17,10 @@ typedef struct {
     MskRecordTime missing_since;
     MskRecordTime failed_at; /* for storms, which count only failures in service; or 0 */
     bool has_left_service;   /* so the size of its segment does not count it */
-    bool is_in_line; /* for an evacuation, and only the gates for all hosts keep it waiting */
-    bool is_cut_off; /* it lives, but its cluster has lost it */
+    bool is_in_line;     /* for an evacuation, and only the gates for all hosts keep it waiting */
+    bool is_cut_off;     /* it lives, but its cluster has lost it */
+    bool is_unexplained; /* it is missing, and has not lost its power by itself */
+    bool was_queried;    /* its fence devices have answered, or have failed to */
 } Failure;
 
 typedef struct {
@@ -105,6 +107,8 @@ list_failures(MskHostTable *self)
             .has_left_service = status->host->on_maintenance || awaits_boot,
             .is_in_line = status->attempts.is_claimed && status->state < MSK_HOST_EVACUATING &&
                           !status->wish.maintenance && (gate == NULL || gate->keeps_place),
+            .is_unexplained = !msk_host_is_alive(status) && !msk_host_has_lost_power(status),
+            .was_queried = status->power.had_power || status->power.unanswered_since.us != 0,
         };
         /* When a segment is enabled, its missing hosts become suspect one after the other. */
         bool is_about_to_fail = status->evidence.absence == MSK_ABSENCE_FAILED &&
@@ -244,6 +248,28 @@ count_failures(const MskHostTable *self, const char *segment_uuid, unsigned perc
     return count;
 }
 
+/* A host that the engine has fenced still counts, so the release of one host frees no other. */
+static MskMajority
+find_majority(const MskHostTable *self, int64_t window_us, const MskHostView *view)
+{
+    unsigned n_allowed = MAX(view->all.n_hosts / 2, 1);
+    unsigned n_missing = 0;
+    unsigned n_queried = 0;
+
+    for (unsigned i = 0; view->status != NULL && i < self->failures->len; i++) {
+        const Failure *failure = &g_array_index(self->failures, Failure, i);
+
+        if (failure->is_unexplained &&
+            ABS(msk_age_us(failure->failed_at, view->status->evidence.missing_since)) < window_us) {
+            n_missing++;
+            n_queried += failure->was_queried ? 1 : 0;
+        }
+    }
+    return n_queried > n_allowed   ? MSK_MAJORITY_MISSING
+           : n_missing > n_allowed ? MSK_MAJORITY_PENDING
+                                   : MSK_MAJORITY_NONE;
+}
+
 /* Hosts that fail together reach the gates together, so those that were reported earlier count as
  * if their evacuation had begun. */
 static void
@@ -356,6 +382,9 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
                                   settings->storm_window_us, &view);
     view.all =
         count_failures(self, NULL, settings->storm_percent, settings->storm_window_us, &view);
+    if (settings->majority_needs_release) {
+        view.majority = find_majority(self, settings->storm_window_us, &view);
+    }
     view.n_others = count_in_service(self, segment, view.now);
     view.n_without_storage = count_without_storage(self, segment);
     view.storage_outage = g_strdup(msk_storage_find_outage(self->census, host));
@@ -376,7 +405,8 @@ make_view(const MskHostTable *self, const MskHost *host, const MskHostSettings *
 static bool
 needs_sizes(const MskHostTable *self, const MskHost *host, const MskHostSettings *settings)
 {
-    bool limits_storms = settings->storm_percent > 0 || settings->storm_segment_percent > 0;
+    bool limits_storms = settings->storm_percent > 0 || settings->storm_segment_percent > 0 ||
+                         settings->majority_needs_release;
 
     return (limits_storms && self->failures->len > 1) ||
            (self->overview.down != NULL &&

@@ -20,6 +20,14 @@ typedef struct {
     MskRecordTime storm_until; /* when no more than the allowed share is left; 0: that is so now */
 } MskFailureCount;
 
+/* Whether more than half of all hosts went missing around one host's failure, without counting
+ * those that have lost their power. */
+typedef enum {
+    MSK_MAJORITY_NONE,    /* also without [host_failure] majority_needs_release */
+    MSK_MAJORITY_PENDING, /* unless fence devices that have yet to answer say "off" */
+    MSK_MAJORITY_MISSING,
+} MskMajority;
+
 /* What the table says about one host, at one moment. */
 typedef struct {
     MskRecordTime now;
@@ -31,6 +39,7 @@ typedef struct {
     bool is_in_storm; /* too many hosts failed around its own failure, however long ago */
     MskFailureCount segment;
     MskFailureCount all;
+    MskMajority majority;
     unsigned n_others;          /* other hosts of the segment that are in service; see n_hosts */
     unsigned n_without_storage; /* other living hosts of the segment with unexplained I/O errors */
     char *storage_outage;       /* (nullable) see msk_storage_find_outage() */

@@ -212,12 +212,6 @@ is_it_its_switch(const MskPowerOffFacts *facts)
  * meanwhile. The ports return one by one, so a host keeps its wait when the others are back.
  */
 
-static bool
-has_lost_its_power(const MskHostRecord *host)
-{
-    return msk_host_proof(host).kind == MSK_PROOF_POWERED_OFF && !host->power.had_power;
-}
-
 /* A firewall rule or a routing fault can reach the hosts one after the other. But a host that is
  * rebooting, or has been silent for long, says nothing about the network. */
 static bool
@@ -257,7 +251,7 @@ msk_list_lost_with(const MskHostRecord *host, const GPtrArray *others,
     for (unsigned i = 0; i < others->len && names->len < MAX_LISTED; i++) {
         const MskHostRecord *other = g_ptr_array_index(others, i);
 
-        if (is_same_host(other, host) || has_lost_its_power(other)) {
+        if (is_same_host(other, host) || msk_host_has_lost_power(other)) {
             g_ptr_array_add(off, other->host->name);
         } else if (other->power.missed_at.us != 0 &&
                    (ABS(msk_age_us(other->power.missed_at, host->power.missed_at)) <=

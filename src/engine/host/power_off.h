@@ -38,6 +38,7 @@ typedef struct {
     bool is_power_read;   /* its devices were queried, and have not said "off" */
     bool has_power;       /* they have said "on" */
     MskGain gain;
+    MskBeat beat; /* for the storm gate, which is asked again between two devices */
 } MskPowerOffFacts;
 
 /**

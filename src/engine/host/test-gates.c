@@ -335,6 +335,79 @@ static const struct {
      {DEVICES | FENCING_FAILED | SILENT, NONE, HELD("fencing", "refused")}},
 };
 
+/* How a case with the options of the recommended defaults differs further. */
+enum {
+    OLD_DEFAULTS = 1 << 0,
+    MAJORITY = 1 << 1,
+    MAJORITY_UNQUERIED = 1 << 2,
+    WAS_IN_MAJORITY = 1 << 3,
+    BEAT_STOPPED = 1 << 4,
+    ONE_SEGMENT = 1 << 5, /* has all failures */
+};
+
+#define FOR_RELEASE HELD("storm", "majority_needs_release")
+
+static const struct {
+    const char *name;
+    unsigned more;
+    Case rest;
+} recommended[] = {
+    {"no device, no proof", 0, {DEAD, NONE, HELD("fencing", "no fence device")}},
+    {"whatever heartbeat_age is", 0, {NO_HEARTBEAT_AGE, NONE, HELD("fencing", "no fence device")}},
+    {"the fallback is for a device that fails",
+     0,
+     {DEAD | FALLS_BACK, NONE, HELD("fencing", "no fence device")}},
+    {"and still applies to that", 0, {DEVICES | FENCING_FAILED | FALLS_BACK | DEAD, NONE, PASSES}},
+    {"Pacemaker has fenced it", 0, {0, OFF, PASSES}},
+    {"a while ago", 0, {DEAD | STALE_PROOF, OFF, PASSES}},
+    {"an operator has confirmed it", 0, {DEAD, CONFIRMED, PASSES}},
+
+    {"most hosts are missing", MAJORITY, {DEVICES | CLOUD_STORM, NONE, FOR_RELEASE}},
+    {"and the window has passed", MAJORITY, {DEVICES, NONE, FOR_RELEASE}},
+    {"their devices have yet to answer", MAJORITY_UNQUERIED, {DEVICES, NONE, FOR_RELEASE}},
+    {"the others are back", WAS_IN_MAJORITY, {DEVICES, NONE, FOR_RELEASE}},
+    {"its fencing has failed so far", MAJORITY, {DEVICES | IN_FENCING, NONE, FOR_RELEASE}},
+    {"it is released", MAJORITY | WAS_IN_MAJORITY, {DEVICES | RELEASED, NONE, NEEDS(FENCING)}},
+    {"its device says off", MAJORITY | WAS_IN_MAJORITY, {DEVICES, OFF, PASSES}},
+    {"its heartbeat has stopped", MAJORITY | BEAT_STOPPED, {DEVICES, NONE, NEEDS(FENCING)}},
+    {"which ends no storm",
+     MAJORITY | BEAT_STOPPED,
+     {DEVICES | CLOUD_STORM, NONE, HELD_UNTIL("storm", "7 of 9")}},
+    {"the option was turned off", OLD_DEFAULTS | WAS_IN_MAJORITY, {DEVICES, NONE, NEEDS(FENCING)}},
+
+    {"it is off in a storm of its segment", 0, {SEGMENT_STORM, OFF, PASSES}},
+    {"which is the whole site", ONE_SEGMENT, {SEGMENT_STORM | CLOUD_STORM, OFF, PASSES}},
+    {"other segments fail too",
+     0,
+     {SEGMENT_STORM | CLOUD_STORM, OFF, HELD_UNTIL("storm", "all segments")}},
+    {"it is not known to be off",
+     ONE_SEGMENT,
+     {SEGMENT_STORM | DEVICES, NONE, HELD_UNTIL("storm", "3 of 4")}},
+    {"the site wants to release each storm",
+     0,
+     {SEGMENT_STORM | NEEDS_RELEASE, OFF, HELD("storm", "until an operator releases")}},
+};
+
+static void
+add_recommended(World *self, unsigned more)
+{
+    bool is_set = !(more & OLD_DEFAULTS);
+
+    self->settings.requires_proof = is_set;
+    self->settings.majority_needs_release = is_set;
+    self->settings.proof_skips_segment_storm = is_set;
+    self->status.evidence.is_in_majority = more & WAS_IN_MAJORITY;
+    self->view.majority = more & MAJORITY             ? MSK_MAJORITY_MISSING
+                          : more & MAJORITY_UNQUERIED ? MSK_MAJORITY_PENDING
+                                                      : MSK_MAJORITY_NONE;
+    if (more & BEAT_STOPPED) {
+        self->facts.beat = (MskBeat){STOPPED(6)};
+    }
+    if (more & ONE_SEGMENT) {
+        self->view.all.n_failed = self->view.segment.n_failed;
+    }
+}
+
 /* Returns: the bit of the gate that is closed, or 0. */
 static unsigned
 check_answer(const World *world, const Case *row)
@@ -383,6 +456,13 @@ test_which_gate_holds(void)
         world_init(&world, beats[i].rest.flags, beats[i].rest.proof);
         add_beat(&world, beats[i].beat, beats[i].more);
         closed |= check_answer(&world, &beats[i].rest);
+    }
+    for (size_t i = 0; i < G_N_ELEMENTS(recommended); i++) {
+        g_test_message("%s", recommended[i].name);
+        world_init(&world, recommended[i].rest.flags, recommended[i].rest.proof);
+        add_beat(&world, (MskBeat){0}, 0);
+        add_recommended(&world, recommended[i].more);
+        closed |= check_answer(&world, &recommended[i].rest);
     }
     /* A new gate needs a case. */
     g_assert_cmphex(closed, ==, (1U << MSK_WAIT_DEVICE) - 1);

@@ -246,6 +246,12 @@ msk_host_has_stayed_off(const MskHostRecord *record)
            msk_is_later(record->evidence.off_at, record->evidence.missing_since);
 }
 
+bool
+msk_host_has_lost_power(const MskHostRecord *record)
+{
+    return msk_host_proof(record).kind == MSK_PROOF_POWERED_OFF && !record->power.had_power;
+}
+
 char *
 msk_describe_isolation(const MskHostRecord *record)
 {

@@ -118,6 +118,9 @@ bool msk_host_had_power(const MskHostRecord *record);
 /** msk_host_has_stayed_off: whether it waits for MSK_WAIT_STARTUP, and its device says "off". */
 bool msk_host_has_stayed_off(const MskHostRecord *record);
 
+/** msk_host_has_lost_power: whether it is off, and no fence device has said "on" before. */
+bool msk_host_has_lost_power(const MskHostRecord *record);
+
 /** msk_describe_isolation: Returns: (transfer full) the reason of MSK_WAIT_ISOLATED for a host
  *  whose storage heartbeat has advanced. */
 char *msk_describe_isolation(const MskHostRecord *record);

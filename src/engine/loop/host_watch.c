@@ -15,6 +15,7 @@
 #include "engine/host/readiness.h"
 #include "engine/host/silence.h"
 #include "engine/instance/instance_backend.h"
+#include "engine/plan/survey.h"
 #include "engine/planned/work_commands.h"
 #include "engine/settings/time_limits.h"
 #include "store/records/event_rows.h"
@@ -229,6 +230,7 @@ check_empty(const Watch *self)
                   (MskWallTime){0});
         return;
     }
+    msk_recognize_shared_disks(context->store, self->record->host->uuid, instances);
     for (unsigned i = 0; i < instances->len; i++) {
         const MskInstance *instance = g_ptr_array_index(instances, i);
         /* Its owner cannot start a stopped instance on a dead host. */
@@ -299,7 +301,11 @@ check_arrivals(const MskJob *job)
     g_autoptr(GPtrArray) instances =
         context->host_backend->instances(context, &call, record->host->name, &error);
 
-    for (unsigned i = 0; instances != NULL && i < instances->len; i++) {
+    if (instances == NULL) {
+        return;
+    }
+    msk_recognize_shared_disks(context->store, record->host->uuid, instances);
+    for (unsigned i = 0; i < instances->len; i++) {
         const MskInstance *instance = g_ptr_array_index(instances, i);
 
         if (instance->changed_us > MAX(listed_us, 0) &&

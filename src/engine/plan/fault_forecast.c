@@ -37,7 +37,7 @@ after_report(const MskHostSetup *setup, MskFault fault)
     if (setup->can_block) {
         return MSK_AFTER_BLOCKED;
     }
-    return setup->has_nova && (!setup->has_device || setup->falls_back)
+    return setup->has_nova && (setup->has_device ? setup->falls_back : !setup->requires_proof)
                ? MSK_AFTER_EVACUATED_UNFENCED
                : MSK_AFTER_NO_PROOF;
 }

@@ -47,6 +47,7 @@ typedef struct {
 
     /* The site. */
     bool has_nova; /* whose heartbeats stand in for a fence device */
+    bool requires_proof;
     bool falls_back;
     bool fences_silent_hosts;
     bool limits_isolation;

@@ -159,9 +159,7 @@ find_exclusion(const MskInstanceRules *self, const MskServer *server, MskInstanc
             return MSK_REASON_EXCLUDED_METADATA;
         }
     }
-    return instance->disk_loss != MSK_DISK_KEPT && !self->host.evacuate_local_disks
-               ? MSK_REASON_LEFT_WITH_DISK
-               : MSK_REASON_NONE;
+    return MSK_REASON_NONE;
 }
 
 static void
@@ -223,6 +221,12 @@ msk_instance_rules_apply(const MskInstanceRules *self, const MskServer *server,
         instance->obstacle = exclusion;
     } else if (!instance->is_marked && !self->host.evacuate_all_instances) {
         instance->obstacle = MSK_REASON_NOT_MARKED;
+    }
+    if (exclusion == MSK_REASON_NONE && instance->disk_loss != MSK_DISK_KEPT &&
+        !self->host.evacuate_local_disks) {
+        instance->obstacle_if_shared =
+            self->host.detects_shared_disks ? instance->obstacle : MSK_REASON_LEFT_WITH_DISK;
+        instance->obstacle = MSK_REASON_LEFT_WITH_DISK;
     }
 }
 

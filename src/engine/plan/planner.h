@@ -63,6 +63,7 @@ typedef struct MskInstance {
     bool is_saved;        /* a libvirt domain whose memory is saved on its host */
     MskInstanceError error;
     MskDiskLoss disk_loss;
+    MskReason obstacle_if_shared; /* replaces LEFT_WITH_DISK if its disks turn out to be shared */
     char *bad_metadata; /* (nullable) the keys whose values cannot be read, and are ignored */
     char *near_misses;  /* (nullable) see near_misses.h */
 

@@ -397,6 +397,9 @@ apply_storage_report(const GPtrArray *instances, const MskStorageReport *report)
 
         if (user != NULL && !user->has_local_disk) {
             instance->disk_loss = MSK_DISK_KEPT;
+            instance->obstacle = instance->obstacle == MSK_REASON_LEFT_WITH_DISK
+                                     ? instance->obstacle_if_shared
+                                     : instance->obstacle;
         }
     }
 }

@@ -57,6 +57,39 @@ test_what_is_made_of_a_server(void)
 }
 
 static void
+test_what_holds_an_instance_with_shared_disks(void)
+{
+    static const struct {
+        bool detects;
+        const char *project;
+        MskReason of_backend;
+        MskReason obstacle;
+        MskReason if_shared;
+    } rows[] = {
+        {false, "p", MSK_REASON_NONE, MSK_REASON_LEFT_WITH_DISK, MSK_REASON_LEFT_WITH_DISK},
+        {true, "p", MSK_REASON_NONE, MSK_REASON_LEFT_WITH_DISK, MSK_REASON_NONE},
+        {true, "p", MSK_REASON_PROXY, MSK_REASON_LEFT_WITH_DISK, MSK_REASON_PROXY},
+        {true, "octavia", MSK_REASON_NONE, MSK_REASON_EXCLUDED_PROJECT, MSK_REASON_NONE},
+    };
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        MskEngineSettings settings = {.host = host_settings};
+
+        settings.host.evacuate_local_disks = false;
+        settings.host.detects_shared_disks = rows[i].detects;
+        g_auto(MskInstanceRules) rules = msk_instance_rules(&settings);
+        g_autoptr(MskServer) server = msk_server_new("s1");
+        MskInstance instance = {.disk_loss = MSK_DISK_FROM_IMAGE, .obstacle = rows[i].of_backend};
+
+        g_test_message("row %zu", i);
+        server->project = g_strdup(rows[i].project);
+        msk_instance_rules_apply(&rules, server, &instance);
+        g_assert_cmpint(instance.obstacle, ==, rows[i].obstacle);
+        g_assert_cmpint(instance.obstacle_if_shared, ==, rows[i].if_shared);
+    }
+}
+
+static void
 test_own_and_flavor_properties(void)
 {
     static const struct {
@@ -208,5 +241,6 @@ main(int argc, char **argv)
     g_test_add_func("/instance_rules/in_place", test_staying_in_place);
     g_test_add_func("/instance_rules/paths", test_shared_paths);
     g_test_add_func("/instance_rules/near_misses", test_near_misses);
+    g_test_add_func("/instance_rules/shared_disks", test_what_holds_an_instance_with_shared_disks);
     return g_test_run();
 }

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/number.h"
+#include "config/default_sets.h"
 #include "config/observer_option.h"
 #include "fence/device_check.h"
 
@@ -84,6 +85,12 @@ static const MskOption options[] = {
         .is_mutable = true, .help = (text)                                                         \
     }
 
+#define OWN_SWITCH(option, text)                                                                   \
+    {                                                                                              \
+        .group = "host_failure", .name = (option), .type = MSK_OPTION_BOOL, .initial = "false",    \
+        .own = true, .is_mutable = true, .help = (text)                                            \
+    }
+
 #define WORK_SECONDS(option, initially, text)                                                      \
     {                                                                                              \
         .group = "planned_work", .name = (option), .type = MSK_OPTION_INT, .initial = (initially), \
@@ -147,6 +154,9 @@ static const MskOption host_options[] = {
      .help = "Whether all hosts share the root and ephemeral disks of instances, as with Nova's "
              "images_type = rbd or an instances directory on NFS. Then the engine and all commands "
              "take none of them for a local disk."},
+    OWN_SWITCH("detect_shared_disks",
+               "Whether an instance is evacuated in spite of evacuate_local_disk_instances = false "
+               "if the instance monitor of its host has seen all its disks on shared storage."),
     {.group = "host_failure",
      .name = "volume_key_access_granted",
      .is_mutable = true,
@@ -233,6 +243,12 @@ static const MskOption host_options[] = {
                 "did, because evacuating a running instance corrupts its disk. Set it to at least "
                 "Nova's service_down_time. Other hosts are evacuated once Nova shows them as down. "
                 "0 disables the heartbeat check."),
+    OWN_SWITCH("require_proof",
+               "With Nova, whether a reported host without a fence device is evacuated only with "
+               "proof that it is off, from Pacemaker or 'masakari-manage host confirm-off'. "
+               "Otherwise it is evacuated when Nova shows it as down, and its instances run twice "
+               "if it has only lost its network. [fencing] fallback_to_heartbeat still applies to "
+               "a host whose devices fail."),
     OWN_SECONDS("hold_timeout", "600",
                 "How long an attempt waits for proof that a failed host is off, before it fails "
                 "and is retried. With Nova, also how long after a false alarm the host is "
@@ -279,6 +295,15 @@ static const MskOption host_options[] = {
          "Whether a host that failed in a storm, also during a pause, stays held until an operator "
          "runs 'masakari-manage recovery release', or the host gives a sign of life. Otherwise the "
          "storm gate opens by itself after storm_window."},
+    OWN_SWITCH("majority_needs_release",
+               "Whether hosts stay held until an operator runs 'masakari-manage recovery release' "
+               "if more than half of all hosts go missing within storm_window, and no fence device "
+               "says that they are off. It is then more likely the control plane that is cut off. "
+               "A host whose storage heartbeat has stopped needs no release."),
+    OWN_SWITCH("proof_skips_segment_storm",
+               "Whether a host that is proven to be off is evacuated although more than "
+               "storm_segment_percent of its segment have failed. It still waits for storm_percent "
+               "if hosts of other segments have failed too, and for storm_needs_release."),
     {.group = "host_failure",
      .name = "hold_simultaneous_failures",
      .type = MSK_OPTION_BOOL,
@@ -513,6 +538,7 @@ msk_engine_add_options(MskConfigSchema *schema)
     msk_config_schema_add(schema, upkeep_options, G_N_ELEMENTS(upkeep_options));
     msk_config_schema_add(schema, options, G_N_ELEMENTS(options));
     msk_config_schema_add(schema, host_options, G_N_ELEMENTS(host_options));
+    msk_defaults_add_option(schema);
     msk_observer_add_option(schema);
     msk_engine_flows_add_options(schema);
     msk_fence_checker_add_options(schema);
@@ -644,6 +670,7 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
     self->host = (MskHostSettings){
         .heartbeat_age_us = msk_config_int(config, group, "heartbeat_age") * G_USEC_PER_SEC,
         .hold_timeout_us = msk_config_int(config, group, "hold_timeout") * G_USEC_PER_SEC,
+        .requires_proof = msk_config_bool(config, group, "require_proof"),
         .fences_silent_hosts = msk_config_bool(config, group, "fence_silent_hosts"),
         .isolation_timeout_us = msk_config_int(config, group, "isolation_timeout") * G_USEC_PER_SEC,
         .absence_wait_us = msk_config_int(config, group, "absence_wait") * G_USEC_PER_SEC,
@@ -652,6 +679,8 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
         .storm_segment_percent = (unsigned) msk_config_int(config, group, "storm_segment_percent"),
         .storm_percent = (unsigned) msk_config_int(config, group, "storm_percent"),
         .storm_needs_release = msk_config_bool(config, group, "storm_needs_release"),
+        .majority_needs_release = msk_config_bool(config, group, "majority_needs_release"),
+        .proof_skips_segment_storm = msk_config_bool(config, group, "proof_skips_segment_storm"),
         .holds_simultaneous = msk_config_bool(config, group, "hold_simultaneous_failures") &&
                               (msk_config_int(config, group, "storm_segment_percent") > 0 ||
                                msk_config_int(config, group, "storm_percent") > 0),
@@ -673,6 +702,7 @@ msk_engine_settings_load_gates(MskEngineSettings *self, const MskConfig *config,
         .shared_paths = intern_list(config, "shared_storage_paths"),
         .evacuate_local_disks = msk_config_bool(config, group, "evacuate_local_disk_instances"),
         .shares_disks = msk_config_bool(config, group, "shared_instance_disks"),
+        .detects_shared_disks = msk_config_bool(config, group, "detect_shared_disks"),
         .has_key_access = msk_config_bool(config, group, "volume_key_access_granted"),
         .fences_on_storage_loss = msk_config_bool(config, group, "fence_on_storage_loss"),
         .storage_loss_us = msk_config_int(config, group, "storage_loss_timeout") * G_USEC_PER_SEC,

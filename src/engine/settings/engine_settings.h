@@ -13,6 +13,7 @@
 typedef struct {
     int64_t heartbeat_age_us;
     int64_t hold_timeout_us;
+    bool requires_proof;
     bool fences_silent_hosts;
     int64_t isolation_timeout_us; /* 0: none */
     int64_t absence_wait_us;
@@ -21,6 +22,8 @@ typedef struct {
     unsigned storm_segment_percent;
     unsigned storm_percent;
     bool storm_needs_release;
+    bool majority_needs_release;
+    bool proof_skips_segment_storm;
     bool holds_simultaneous; /* hold_simultaneous_failures, unless the storm gate is turned off */
     unsigned rate_limit;
     bool evacuate_all_instances;
@@ -38,7 +41,8 @@ typedef struct {
     const char *priority_projects;
     const char *shared_paths;
     bool evacuate_local_disks;
-    bool shares_disks;   /* shared_instance_disks */
+    bool shares_disks; /* shared_instance_disks */
+    bool detects_shared_disks;
     bool has_key_access; /* volume_key_access_granted */
     bool fences_on_storage_loss;
     int64_t storage_loss_us;

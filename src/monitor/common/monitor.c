@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "config/default_sets.h"
 #include "monitor/common/check_in_sender.h"
 #include "monitor/common/notifier.h"
 #include "net/tls_credentials.h"
@@ -100,6 +101,7 @@ void
 msk_monitor_add_options(MskConfigSchema *schema)
 {
     msk_config_schema_add(schema, options, G_N_ELEMENTS(options));
+    msk_defaults_add_option(schema);
     msk_api_access_add_options(schema);
 }
 

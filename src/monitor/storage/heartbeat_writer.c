@@ -315,7 +315,9 @@ msk_heartbeat_writer_new(MskMonitor *monitor, MskConfig *config, const MskLibvir
     self->libvirt = libvirt;
     self->memory_path = g_build_filename(msk_monitor_state_dir(monitor), "heartbeat-pool", NULL);
     (void) g_file_get_contents(self->memory_path, &self->proven, NULL, NULL); /* if there is one */
-    if (!msk_config_bool(config, "storage", "enabled")) {
+    /* [DEFAULT] defaults asks for a heartbeat only where the monitor finds a pool. */
+    if (!msk_config_bool(config, "storage", "enabled") &&
+        msk_config_is_given(config, "storage", "storage_heartbeat")) {
         self->report.is_enabled = true;
         msk_heartbeat_set_cause(
             self->report.cause,

@@ -325,13 +325,15 @@ msk_host_record_forget_failure(MskHostRecord *self)
     msk_host_record_forget_proof(self);
     g_clear_pointer(&self->wish.overrides, g_free);
     self->storage.is_cause = false;
-    self->evidence = (MskHostEvidence){.is_in_storm = is_in_storm,
-                                       .failed_in_service_at = self->evidence.failed_in_service_at,
-                                       .alive_at = self->evidence.alive_at,
-                                       .alive_source = self->evidence.alive_source,
-                                       .standing_report = self->evidence.standing_report,
-                                       .reported_at = self->evidence.reported_at,
-                                       .off_at = self->evidence.off_at};
+    self->evidence =
+        (MskHostEvidence){.is_in_storm = is_in_storm,
+                          .is_in_majority = is_in_storm && self->evidence.is_in_majority,
+                          .failed_in_service_at = self->evidence.failed_in_service_at,
+                          .alive_at = self->evidence.alive_at,
+                          .alive_source = self->evidence.alive_source,
+                          .standing_report = self->evidence.standing_report,
+                          .reported_at = self->evidence.reported_at,
+                          .off_at = self->evidence.off_at};
 }
 
 void

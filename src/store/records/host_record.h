@@ -71,6 +71,7 @@ typedef struct {
     MskRecordTime missing_since;
     MskRecordTime failed_in_service_at; /* its last failure in service; only these make a storm */
     bool is_in_storm;                   /* it went missing together with too many others */
+    bool is_in_majority; /* these were most of all hosts; is not stored without is_in_storm */
     /* Its storage heartbeat was seen to advance then, and has not been seen to stop. 0 otherwise.
      */
     MskRecordTime isolated_at;

@@ -158,7 +158,9 @@ read_record(MskDbStatement *statement)
     self->state = state_from_name(row.state);
     self->state_if_alive = state_from_name(row.state_if_alive);
     self->wish.is_released = g_strcmp0(row.release_state, "granted") == 0;
-    self->evidence.is_in_storm = g_strcmp0(row.release_state, "required") == 0;
+    self->evidence.is_in_majority = g_strcmp0(row.release_state, "majority") == 0;
+    self->evidence.is_in_storm =
+        self->evidence.is_in_majority || g_strcmp0(row.release_state, "required") == 0;
     self->wish.fence = (MskFenceWish) MSK_ROWS_INDEX(fence_wish_names, row.fence_wish);
     /* 0.5.0 does not write missed_at, but hosts that it lost together have to wait as well. */
     if (row.fence_wish == NULL && self->evidence.absence != MSK_ABSENCE_NONE &&
@@ -482,9 +484,10 @@ row_of(const MskHostRecord *self)
         .host_uuid = self->host->uuid,
         .state = msk_host_state_name(self->state),
         .state_if_alive = msk_host_state_name(self->state_if_alive),
-        .release_state = self->wish.is_released       ? "granted"
-                         : self->evidence.is_in_storm ? "required"
-                                                      : "none",
+        .release_state = self->wish.is_released          ? "granted"
+                         : !self->evidence.is_in_storm   ? "none"
+                         : self->evidence.is_in_majority ? "majority"
+                                                         : "required",
         .fence_wish = fence_wish_names[self->wish.fence],
         .shown_maintenance = self->host->on_maintenance,
         .is_watched = !msk_host_record_is_at_rest(self) || msk_host_record_has_storage_work(self) ||

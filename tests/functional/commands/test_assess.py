@@ -131,6 +131,17 @@ def test_a_configuration_file_that_is_named_gives_the_rules(cloud, tmp_path):
     assert not list(tmp_path.glob("*.log")) and cloud.orders == []
 
 
+def test_it_tries_the_recommended_defaults(cloud, tmp_path):
+    cloud.boot("cmp2", "scratch", has_image=True)
+    tried = {"typed": "pw", "OS_DEFAULT__DEFAULTS": "0.7"}
+    assert outcomes(assess(tmp_path, "openrc", **tried)[1]) == {
+        "web": BACK, "scratch": ("stays", "local_disk")}
+    _, found = assess(tmp_path, "openrc", **tried, OS_HOST_FAILURE__SHARED_INSTANCE_DISKS="true")
+    assert outcomes(found) == {"web": BACK, "scratch": BACK}
+    assert "defaults = 0.9: must be one of: 0.7" in refusal(tmp_path, "openrc",
+                                                            OS_DEFAULT__DEFAULTS="0.9")
+
+
 def test_it_takes_the_segments_of_a_running_masakari(tmp_path):
     with ModelCloud([f"cmp{n}" for n in range(1, 7)]) as cloud, Site(cloud) as site:
         (tmp_path / "openrc").write_text(OPENRC.format(url=cloud.url))

@@ -69,6 +69,21 @@ def test_a_deployment_that_is_ready():
         assert doctor(site.services, "--shared-storage")[0] == 0
 
 
+def test_it_says_what_the_recommended_defaults_would_change():
+    with ModelNova(hosts=("cmp1", "cmp2")) as nova, \
+            site_of(nova, "cmp1", "cmp2", fenced=("cmp1",)) as site:
+        site.services.options["host_failure"]["auto_power_on"] = "false"
+        lines = doctor(site.services)[1]
+        assert "auto_power_on" not in one(lines, "OK", "defaults", "require_proof = true")
+        one(lines, "WARNING", "fencing", "no device for cmp2", "run twice")
+
+        site.services.options["DEFAULT"]["defaults"] = "0.7"
+        lines = doctor(site.services)[1]
+        one(lines, "OK", "defaults", "those of release 0.7 apply")
+        one(lines, "PROBLEM", "fencing", "no device for cmp2", "until an operator confirms")
+        assert not [line for line in lines if "storage heartbeat:" in line]
+
+
 def test_what_is_wrong_is_told_with_its_remedy():
     with ModelNova(hosts=("cmp1", "cmp2", "cmp3", "far", "gone")) as nova, \
             site_of(nova, "cmp1", "cmp2", "cmp3", "gone", fenced=("cmp1",),

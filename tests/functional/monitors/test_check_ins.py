@@ -75,6 +75,20 @@ def test_all_check_in_say_what_they_cannot_see_and_say_that_they_stop(it):
     assert [one.get("stopped") for one in stored(it).values()] == [True] * 5
 
 
+@pytest.mark.parametrize(("storage", "is_expected"), [
+    ({}, False), ({"enabled": "false"}, False),
+    ({"enabled": "false", "storage_heartbeat": "true"}, True)])
+def test_the_recommended_defaults_expect_no_heartbeat_without_ceph(it, storage, is_expected):
+    start_api(it)
+    it.options["DEFAULT"]["defaults"] = "0.7"
+    it.options["libvirt"]["connection_uri"] = NO_LIBVIRT
+    it.options["storage"] = {"probes": f"dir:{it.dir}", **storage}
+    monitor = it.services.start("masakari-instancemonitor", monitor=True)
+    wait_until(lambda: "blind" in problems(stored(it).get("instancemonitor", {})), 60, "a check-in")
+    assert ("storage_heartbeat" in stored(it)["instancemonitor"]) == is_expected
+    assert monitor.stop() == 0
+
+
 def test_a_repetition_is_only_a_stamp_and_is_not_logged(it):
     it.services.options["DEFAULT"]["debug"] = "false"
     api = start_api(it)

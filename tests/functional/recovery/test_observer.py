@@ -74,6 +74,21 @@ def test_a_reported_host_would_be_fenced_and_evacuated():
         assert "Host cmp1 failed: the host is back\n  back " in report
 
 
+def test_it_tries_the_recommended_defaults():
+    with trial("cmp1", "cmp2") as (site, nova):
+        site.services.options["DEFAULT"]["defaults"] = "0.7"
+        del site.services.options["host_failure"]["shared_instance_disks"]
+        nova.boot("cmp1", "web")
+        nova.boot("cmp1", "scratch", has_image=True)
+        site.engine()
+        nova.kill_host("cmp1", ago_s=90)
+        site.finish(site.report())
+        seen = wait_observed(site.services, "fence", host="cmp1")
+        assert {one["name"]: one["outcome"] for one in seen["instances"]} == {
+            "web": "recovered", "scratch": "stays"}
+        assert site.machine.runs()
+
+
 @pytest.mark.full
 def test_dead_hosts_are_found_without_monitors():
     with trial("cmp1", "cmp2", "cmp3") as (site, nova):
