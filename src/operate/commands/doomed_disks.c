@@ -8,9 +8,9 @@
 #include "engine/plan/survey.h"
 #include "operate/views/down_now.h"
 
-#define LISTING_US (5 * G_TIME_SPAN_SECOND) /* after a failure, by which an engine has listed it   \
-                                             */
-#define POLL_US 100000u
+/* This long after the failure of a host, an engine has listed its instances. */
+#define LISTING_US (5 * G_TIME_SPAN_SECOND)
+#define POLL_US    100000u
 
 /* Returns: whether the engine has listed the host since its failure. */
 static bool
