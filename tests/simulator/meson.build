@@ -37,6 +37,14 @@ foreach subject : run_command('ls', scenario_dir, check: true).stdout().split()
     protocol: 'tap', env: test_env, suite: 'full-length', timeout: 900)
 endforeach
 
+# For the stage `asan`. A call that fails while a plan is made leads where memory is easily misused.
+foreach file : ['hosts/power_off', 'instances/start_order', 'operator/making_room',
+                'evacuations/nova_outages']
+  test('early-faults-' + file.replace('/', '-'), scenarios,
+    args: ['--tap', '--skip-polls', '-p', '/' + file],
+    protocol: 'tap', env: test_env, suite: 'early-faults', timeout: 900)
+endforeach
+
 fault_scenarios = custom_target(output: 'fault_scenarios.txt', capture: true, env: test_env,
   command: executable('fault_scenarios', 'fault_scenarios.c', dependencies: engine_dep))
 test('fault-scenarios', scenarios, depends: fault_scenarios,

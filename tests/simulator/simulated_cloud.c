@@ -1869,6 +1869,9 @@ read_room(G_GNUC_UNUSED MskCompute *self, G_GNUC_UNUSED MskComputeCall *call,
     const SimHost *host = sim_find_host(hypervisor->id);
     SimFault fault;
 
+    if (cloud.is_placement_away) {
+        return no_answer(error);
+    }
     if (!begin_read("ask Placement", &fault, error)) {
         return false;
     }

@@ -281,6 +281,7 @@ typedef struct {
     int64_t conductor_died_us; /* all of these, on sim_now_us(); 0: they run */
     int64_t scheduler_died_us; /* the same */
     bool fails_to_list_groups;
+    bool is_placement_away;
     bool ignores_aggregates; /* its scheduler lacks that filter */
     bool hides_aggregates;   /* its policy forbids that list, and Placement's that of the traits */
     bool hides_actions;      /* its policy forbids the list of instance actions, */

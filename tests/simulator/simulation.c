@@ -262,12 +262,25 @@ crash(void)
     g_assert_not_reached();
 }
 
+/* Most calls are polls that find nothing new. The second of a kind may still be a second plan. */
+static bool
+is_repeated(const char *what)
+{
+    if (trouble.kinds == NULL) {
+        return false;
+    }
+    unsigned n_before = GPOINTER_TO_UINT(g_hash_table_lookup(trouble.kinds, what));
+
+    g_hash_table_insert(trouble.kinds, g_strdup(what), GUINT_TO_POINTER(n_before + 1));
+    return n_before >= 2;
+}
+
 SimFault
 sim_begin_call(const char *what)
 {
     SimFault fault = SIM_FAULT_NONE;
 
-    if (!sim_machine()->is_engine) {
+    if (!sim_machine()->is_engine || is_repeated(what)) {
         return fault;
     }
     if (++trouble.n_calls == trouble.at) {

@@ -67,10 +67,12 @@ typedef enum {
 
 typedef struct {
     SimFault fault;
-    unsigned at;      /* the number of the call, from 1; 0: none */
-    unsigned n_calls; /* so far */
-    GRand *random;    /* (nullable) calls go wrong by chance, */
-    double chance;    /* this one */
+    unsigned at;       /* the number of the call, from 1; 0: none */
+    unsigned n_calls;  /* so far */
+    GHashTable *kinds; /* (nullable) of calls, to how many were made since the last event; then
+                          repeated ones do not count */
+    GRand *random;     /* (nullable) calls go wrong by chance, */
+    double chance;     /* this one */
     bool database_away;
     int64_t database_back_us; /* when its last outage ended */
 } SimTrouble;

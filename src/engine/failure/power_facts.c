@@ -4,6 +4,7 @@
 #include "engine/core/records.h"
 #include "engine/failure/host_fencing.h"
 #include "engine/host/liveness.h"
+#include "engine/host/wait.h"
 #include "engine/plan/survey.h"
 #include "engine/settings/time_limits.h"
 #include "store/tables/host_rows.h"
@@ -41,18 +42,20 @@ gain_of(const GArray *verdicts, const MskTarget *host, const MskHostSettings *se
     return has_instances ? MSK_GAIN_NO_TARGETS : MSK_GAIN_NO_INSTANCES;
 }
 
-/* Whatever fails here leaves the gain unknown, and the evacuation will name the cause. */
-MskGain
-msk_read_gain(const MskRecoveryContext *context, const MskHostRecord *record)
+/* Returns: UNREAD if a query has failed that could have shown that there is no gain. */
+static MskGain
+query_gain(const MskRecoveryContext *context, const MskHostRecord *record)
 {
     MskHostSettings settings = msk_records_settings(context, record);
     g_autoptr(MskSurvey) survey = msk_survey_new(MSK_SURVEY_RECOVERY);
     g_autoptr(GError) error = NULL;
 
     survey->until_us = msk_now_us() + MSK_SURVEY_US;
-    if (record->has_open_moves || msk_host_table_has_gain(context->hosts, record->host->uuid) ||
-        msk_survey_load_hosts(survey, context, &error) != MSK_STORE_DONE) {
+    if (record->has_open_moves || msk_host_table_has_gain(context->hosts, record->host->uuid)) {
         return MSK_GAIN_EVACUATION;
+    }
+    if (msk_survey_load_hosts(survey, context, &error) != MSK_STORE_DONE) {
+        return MSK_GAIN_UNREAD;
     }
     MskTarget *own = msk_survey_host(survey, record->host->name);
 
@@ -63,7 +66,7 @@ msk_read_gain(const MskRecoveryContext *context, const MskHostRecord *record)
         host->is_failed = host == own;
     }
     if (!msk_survey_read(survey, context, &error) || own->instances == NULL) {
-        return MSK_GAIN_EVACUATION;
+        return MSK_GAIN_UNREAD;
     }
     for (unsigned i = 0; i < own->instances->len; i++) {
         if (((const MskInstance *) g_ptr_array_index(own->instances, i))->is_leaving) {
@@ -72,8 +75,25 @@ msk_read_gain(const MskRecoveryContext *context, const MskHostRecord *record)
     }
     msk_survey_apply_records(survey, context->store);
     g_autoptr(GArray) verdicts = msk_survey_plan(survey);
+    MskGain gain = gain_of(verdicts, own, &settings);
+    bool has_query_failed = survey->gaps->len > 0 && !survey->was_refused;
 
-    return gain_of(verdicts, own, &settings);
+    return gain == MSK_GAIN_EVACUATION && has_query_failed ? MSK_GAIN_UNREAD : gain;
+}
+
+/* A host is fenced if the gain cannot be read, and the evacuation will name the cause. But a
+ * failure is no news for a host that has been keeping its power for lack of a gain. */
+MskGain
+msk_read_gain(const MskRecoveryContext *context, const MskHostRecord *record)
+{
+    MskGain gain = query_gain(context, record);
+
+    if (gain == MSK_GAIN_UNREAD && msk_waits_at(record, MSK_WAIT_GAIN) &&
+        record->wait_until.wall_us == 0) {
+        return MSK_GAIN_NO_TARGETS;
+    }
+    gain = gain != MSK_GAIN_UNREAD ? gain : query_gain(context, record);
+    return gain != MSK_GAIN_UNREAD ? gain : MSK_GAIN_EVACUATION;
 }
 
 /* Hosts that were lost together wait for minutes anyway. */
@@ -103,7 +123,7 @@ msk_prepare_gain(const MskRecoveryContext *context, const MskHost *host)
         view.status != NULL && view.status->evidence.absence == MSK_ABSENCE_SILENT &&
         msk_age_us(view.status->evidence.missing_since, view.now) < MSK_NOVA_DOWN_US &&
         is_lost_alone(context, view.status, &settings) &&
-        msk_read_gain(context, view.status) == MSK_GAIN_EVACUATION) {
+        query_gain(context, view.status) == MSK_GAIN_EVACUATION) {
         msk_host_table_note_gain(context->hosts, host->uuid);
     }
 }

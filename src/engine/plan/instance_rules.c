@@ -252,8 +252,9 @@ msk_describe_override(const MskInstance *instance)
 {
     static const char *const losses[] = {
         [MSK_DISK_KEPT] = "keeps its disks.",
-        [MSK_DISK_FROM_IMAGE] = "loses all data on its local disks: Nova builds its root disk anew "
-                                "from its image. Its volumes are kept.",
+        [MSK_DISK_FROM_IMAGE] =
+            ("loses all data on its local disks: Nova builds its root disk anew "
+             "from its image. Its volumes are kept."),
         [MSK_DISK_EPHEMERAL] = "loses all data on its ephemeral disk. Its volumes are kept.",
     };
     g_autofree char *name = msk_quoted(instance->name != NULL ? instance->name : instance->uuid);
