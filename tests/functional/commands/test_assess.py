@@ -279,3 +279,21 @@ def test_what_is_wrong_is_named_with_its_remedy(cloud, tmp_path):
     for said in ("1 uncertain", "incomplete", "rule placement:resource_providers:inventories:list",
                  "Use one that has the role admin"):
         assert said in words(done), done.stdout
+
+
+def test_aggregates_and_traits_are_followed_or_noted(cloud, tmp_path):
+    cloud.aggregate("ssd", "cmp1", ssd="true")
+    cloud.hosts["cmp1"].traits = cloud.hosts["cmp3"].traits = ("CUSTOM_FAST",)
+    cloud.boot("cmp1", "db", extra_specs={"aggregate_instance_extra_specs:ssd": "true"})
+    cloud.boot("cmp1", "render", extra_specs={"trait:CUSTOM_FAST": "required"})
+    cloud.boot("cmp2", "batch", extra_specs={"trait:CUSTOM_FAST": "forbidden"})
+    assert outcomes(assess(tmp_path, "openrc", OS_PASSWORD=PASSWORD)[1]) == {
+        "web": BACK, "db": ("uncertain", "aggregate"), "render": BACK, "batch": ("stays", "traits")}
+
+    for label in "aggregates", "traits":
+        cloud.fault(label, "status", status=403, times=99)
+    _, found = assess(tmp_path, "openrc", OS_PASSWORD=PASSWORD)
+    assert found["complete"] and outcomes(found) == {
+        "web": BACK, **dict.fromkeys(("db", "render", "batch"), ("uncertain", "scheduler_filters"))}
+    assert [note.partition(":")[0] for note in found["notes"] if "does not know" in note] == [
+        f"The forecast does not know the {what} of the hosts" for what in ("aggregates", "traits")]
