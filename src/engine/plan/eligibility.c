@@ -62,13 +62,18 @@ parse_number(const char *text, double *ret)
 static bool
 compare(const Comparison *comparison, const char *value, const char *operand)
 {
-    double left = strcmp(value, operand);
-    double right = 0;
+    int order = strcmp(value, operand);
 
-    if (comparison->is_numeric && !(parse_number(value, &left) && parse_number(operand, &right))) {
-        return false;
+    if (comparison->is_numeric) {
+        double left = 0;
+        double right = 0;
+
+        if (!parse_number(value, &left) || !parse_number(operand, &right)) {
+            return false;
+        }
+        order = (left > right) - (left < right);
     }
-    return (comparison->accepts & (left < right ? LESS : left > right ? GREATER : EQUAL)) != 0;
+    return (comparison->accepts & (order < 0 ? LESS : order > 0 ? GREATER : EQUAL)) != 0;
 }
 
 /* Returns: (transfer full) (element-type char *) */
