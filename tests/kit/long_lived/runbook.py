@@ -190,6 +190,8 @@ class Runbook:
         self._wait_until_none_is_suspected()
         self._site.manage("recovery resume")
         self._judge.let_pass(60)
+        waiting = self._site.waiting
+        wanted = self._site.cloud.wanted | ({waiting.instance} if waiting else set())
         for shown in self._site.status("instances")["instances"]:
-            if shown["down"] and shown["uuid"] not in self._site.cloud.wanted:
+            if shown["down"] and shown["uuid"] not in wanted:
                 self._site.manage(f"instance give-up {shown['uuid']}")

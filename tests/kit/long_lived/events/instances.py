@@ -3,6 +3,9 @@
 from kit.long_lived.modes import Mode
 from kit.long_lived.scene import Scene, event
 
+# A host that froze sooner after a fencing would rightly put a BMC without a UUID under suspicion.
+GUEST_BOOT_S = 40
+
 
 @event(in_each_mode=True)
 def instance_crashes(scene: Scene) -> None:
@@ -45,6 +48,7 @@ def guest_freezes_its_hosts(scene: Scene) -> None:
 
     for _ in range(3):
         scene.judge.after_event()
+        scene.judge.let_pass(GUEST_BOOT_S)
         machine = next(one for one in site.hosts if cloud.hosts_of(guest) == [one.name])
         machine.freeze()
         scene.wait_for_state(machine, "down")
