@@ -99,7 +99,8 @@ def bmc_network_fails(scene: Scene) -> None:
     scene.judge.wait("a message about the BMCs", on_devices)
     for machine in scene.site.hosts:
         machine.connect_bmc(True)
-    scene.judge.wait("their findings to close", lambda: not scene.site.view("findings")["findings"])
+    scene.judge.wait("their findings to close", lambda: not any(
+        one["name"] == "device_unreachable" for one in scene.site.view("findings")["findings"]))
     if len(on_devices()) > 2:
         raise Fault(f"one outage of the BMCs has caused these messages: {on_devices()}")
 

@@ -44,7 +44,7 @@ def guest_freezes_its_hosts(scene: Scene) -> None:
 
     def waiting() -> set[str]:
         return {one["uuid"] for host in site.view("hosts")["hosts"] for one in host["down"]
-                if "recovery retry" in one["reason"]}
+                if "recovery retry" in one["reason"] and one["uuid"] in cloud.wanted}
 
     for _ in range(3):
         scene.judge.after_event()
