@@ -128,7 +128,7 @@ def fuzz(stage: Stage) -> None:
 
 
 def asan(stage: Stage) -> None:
-    """unit tests, 40 random histories and some scenarios with failing calls, under ASan and UBSan"""
+    """unit tests, 40 random histories and scenarios with failing calls, under ASan and UBSan"""
     build = build_asan(stage)
     stage.meson(build, ["--suite", "unit", "--no-suite", "simulator"], SANITIZER_ENV)
     stage.meson(build, ["scenarios-operator-nova_edits"], SANITIZER_ENV)
