@@ -69,6 +69,8 @@ def test_a_host_stays_off_after_a_power_cut(phone):
 def test_two_unrelated_failures_overlap(phone):
     with LiveCloud() as cloud:
         cloud.nova.servers[cloud.instances["mail"]].refused_by = tuple(HOSTS)
+        cloud.site.services.options["instance_failure"]["process_all_instances"] = "false"
+        unmarked = cloud.nova.boot("cmp3", "unmarked")
         cloud.start()
         cloud.lose("cmp2")
         phone.open(cloud.url, cloud.token)
@@ -79,8 +81,13 @@ def test_two_unrelated_failures_overlap(phone):
         cloud.bmcs["cmp1"].close()
         cloud.lose("cmp1")
         phone.wait_text("main", "Make sure that the host is off", "local disk")
-        assert first_screen(phone, ".tasks button") == (
-            "cmp1 Make sure that the host is off · Confirm off cmp2 Repair the cause · Retry now")
+        assert first_screen(phone, ".tasks button") == "cmp2 Repair the cause · Retry now"
+        assert first_screen(phone, ".steps button") == "Confirm off…"
+
+        # A third task, which also makes the title longer.
+        cloud.nova.crash(unmarked)
+        cloud.site.report("cmp3", unmarked)
+        phone.wait_text(".tasks", "Start the instance")
         assert first_screen(phone, ".steps button") == "Confirm off…"
         phone.press("cmp2", ".tasks")
         assert "Retry now…" in in_view(phone, ".steps button")

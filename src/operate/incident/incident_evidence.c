@@ -4,6 +4,7 @@
  * devices. */
 
 #include "engine/host/liveness.h"
+#include "fence/blocklist.h"
 #include "operate/incident/incident_private.h"
 #include "store/records/monitors.h"
 
@@ -99,18 +100,49 @@ is_of_device(const void *answer, const void *name)
     return g_strcmp0(((const MskDeviceAnswer *) answer)->device, name) == 0;
 }
 
-static void
-add_devices(MskIncidentHost *self, const MskIncidentHostFacts *facts)
+static bool
+has_several_devices(const MskIncidentHostFacts *facts)
 {
+    for (unsigned i = 1; i < facts->answers->len; i++) {
+        const MskDeviceAnswer *answer = g_ptr_array_index(facts->answers, i);
+
+        if (!is_of_device(g_ptr_array_index(facts->answers, 0), answer->device)) {
+            return true;
+        }
+    }
+    return json_array_size(facts->devices) > 1;
+}
+
+/* The "on" and "off" of Ceph's blocklist say nothing about the power. Returns: (transfer full) */
+static char *
+describe_answer(const MskDeviceAnswer *answer, bool names_device)
+{
+    static const char *const of_blocklist[] = {[MSK_SAID_NOTHING] = "failed to answer",
+                                               [MSK_SAID_ON] = "had not cut it off",
+                                               [MSK_SAID_OFF] = "had cut it off",
+                                               [MSK_SAID_NO] = "failed to cut it off",
+                                               [MSK_SAID_ON_EARLIER] = "had not cut it off",
+                                               [MSK_SAID_OFF_EARLIER] = "had cut it off"};
     static const char *const words[] = {
         [MSK_SAID_NOTHING] = "failed to answer", [MSK_SAID_ON] = "said \"on\"",
         [MSK_SAID_OFF] = "said \"off\"",         [MSK_SAID_NO] = "failed to switch the power",
         [MSK_SAID_ON_EARLIER] = "said \"on\"",   [MSK_SAID_OFF_EARLIER] = "said \"off\""};
+    const char *kind = answer->is_bmc ? "BMC" : "fence device";
 
+    if (g_str_has_prefix(answer->device, MSK_BLOCKLIST_AGENT)) {
+        return g_strconcat("Ceph's blocklist ", of_blocklist[answer->word], NULL);
+    }
+    return names_device
+               ? g_strdup_printf("Its %s (%s) %s", kind, answer->device, words[answer->word])
+               : g_strdup_printf("Its %s %s", kind, words[answer->word]);
+}
+
+static void
+add_devices(MskIncidentHost *self, const MskIncidentHostFacts *facts)
+{
     for (unsigned i = 0; i < facts->answers->len; i++) {
         const MskDeviceAnswer *answer = g_ptr_array_index(facts->answers, i);
-        g_autofree char *text = g_strconcat(answer->is_bmc ? "Its BMC " : "Its fence device ",
-                                            words[answer->word], NULL);
+        g_autofree char *text = describe_answer(answer, has_several_devices(facts));
         MskIncidentEvidence *one = add(self, "device", text, answer->at);
 
         one->name = g_strdup(answer->device);

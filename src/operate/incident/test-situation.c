@@ -10,6 +10,7 @@
 #include "store/records/device_answers.h"
 #include "store/records/event_rows.h"
 #include "store/records/findings.h"
+#include "store/records/monitors.h"
 #include "store/records/stored_forecast.h"
 #include "store/records/stranded.h"
 #include "store/test_fixture.h"
@@ -340,6 +341,21 @@ test_a_bmc_says_on_and_refuses_off(Site *self, G_GNUC_UNUSED const void *data)
 }
 
 static void
+test_the_blocklist_tells_no_power(Site *self, G_GNUC_UNUSED const void *data)
+{
+    MskRecordTime at = enter(self, self->h1, (Stage){.state = MSK_HOST_EVACUATING});
+    g_autoptr(GPtrArray) answers = g_ptr_array_new();
+    char device[] = "fence_ceph_blocklist";
+
+    g_ptr_array_add(answers,
+                    &(MskDeviceAnswer){self->h1->uuid, device, false, MSK_SAID_ON, NULL, at, 0});
+    ASSERT_DONE(msk_store_device_answers_put(self->store, answers, error));
+    answer(self, MSK_SAID_OFF, at);
+    expect_incident(self, "hosts.0.evidence.2.text", "Ceph's blocklist had not cut it off");
+    expect_incident(self, "hosts.0.evidence.3.text", "Its BMC (fence_ipmilan bmc1) said \"off\"");
+}
+
+static void
 test_a_host_with_power_is_unreachable(Site *self, G_GNUC_UNUSED const void *data)
 {
     list_h1(self, enter(self, self->h1, (Stage){MSK_HOST_FENCING, "fencing", .has_power = true}));
@@ -582,6 +598,61 @@ test_records_refute_findings(Site *self, G_GNUC_UNUSED const void *data)
     expect(self, msk_view_summary, "down.hosts_silent", "1");
 }
 
+static void
+check_in(const Site *self, const char *host, const char *boot)
+{
+    static int counter;
+    g_autoptr(MskCheckIn) one = msk_check_in_new(MSK_SENDER_INSTANCE_MONITOR, host, host, boot);
+
+    one->interval_s = 100;
+    one->counter = ++counter;
+    ASSERT_DONE(msk_store_check_in(self->store, one, NULL, NULL, error));
+}
+
+static void
+test_the_count_says_what_it_leaves_out(Site *self, G_GNUC_UNUSED const void *data)
+{
+    g_autoptr(MskStoredForecast) forecast = msk_stored_forecast_new();
+
+    msk_stored_forecast_host(forecast, self->h1->uuid)->n[MSK_COUNT_RECOVERED] = 2;
+    (void) msk_stored_forecast_host(forecast, self->h2->uuid);
+    ASSERT_DONE(msk_store_forecast_replace(self->store, forecast, error));
+    ASSERT_DONE(msk_store_checker_renew(self->store, "a", G_TIME_SPAN_HOUR, error));
+    list_h1(self, enter(self, self->h1, (Stage){MSK_HOST_FENCING, "fencing", .has_power = true}));
+    g_autofree char *text = read_at(self, msk_view_summary, "protection.text");
+
+    g_assert_true(g_str_has_prefix(text, "No instance was counted on the hosts in service. The "
+                                         "instances of 1 failed or missing host are left out."));
+}
+
+static void
+test_a_host_is_not_back_after_a_power_cut(Site *self, G_GNUC_UNUSED const void *data)
+{
+    const char *pass_10_min = "UPDATE masakari_c_clock SET ahead = ahead + 600000000";
+
+    check_in(self, "h2", "first");
+    check_in(self, "h1", "first");
+    expect(self, msk_view_summary, "down.hosts_silent", "0");
+    run_sql(self, pass_10_min);
+    expect(self, msk_view_summary, "down.hosts_silent", "2");
+
+    /* h2 has run all the time, so there was no power cut. */
+    check_in(self, "h2", "first");
+    expect(self, msk_view_summary, "down.hosts_silent", "0");
+
+    run_sql(self, pass_10_min);
+    check_in(self, "h2", "second");
+    expect(self, msk_view_summary, "down.hosts_silent", "1");
+    expect(self, msk_view_summary, "down.text",
+           "No instance is known to be down. 1 host has not checked in since all monitors were "
+           "silent, as after a power cut: h1. Its instances may be down.");
+
+    /* The engine has had startup_grace to miss h1, so only its monitor is dead. */
+    run_sql(self, "UPDATE masakari_c_clock SET ahead = ahead + 3600000000");
+    check_in(self, "h2", "second");
+    expect(self, msk_view_summary, "down.hosts_silent", "0");
+}
+
 #define ADD(name) g_test_add("/situation/" #name, Site, NULL, set_up, test_##name, tear_down)
 
 int
@@ -591,6 +662,7 @@ main(int argc, char **argv)
     ADD(a_host_dies_with_its_bmc);
     ADD(the_first_query_needs_nobody);
     ADD(a_bmc_says_on_and_refuses_off);
+    ADD(the_blocklist_tells_no_power);
     ADD(a_host_with_power_is_unreachable);
     ADD(an_isolated_host_loses_nothing);
     ADD(a_host_without_a_device_is_not_to_be_fenced);
@@ -605,5 +677,7 @@ main(int argc, char **argv)
     ADD(a_name_does_not_fill_the_title);
     ADD(a_crash_that_is_left_down_stays_for_a_day);
     ADD(records_refute_findings);
+    ADD(the_count_says_what_it_leaves_out);
+    ADD(a_host_is_not_back_after_a_power_cut);
     return g_test_run();
 }

@@ -7,30 +7,79 @@
 #include "engine/host/liveness.h"
 #include "engine/host/wait.h"
 #include "engine/plan/lapses.h"
+#include "engine/settings/time_limits.h"
 #include "operate/views/needs.h"
 #include "operate/views/pauses.h"
 #include "operate/views/reboots.h"
 #include "operate/views/segments.h"
 #include "operate/views/work.h"
+#include "store/records/monitors.h"
 #include "store/tables/segment_rows.h"
 
 #include <string.h>
 
 /* ---- what is down ------------------------------------------------------------------------ */
 
-static json_t *
-describe_down(const MskHistoryTotals *totals)
+static bool
+is_found_silent(const GPtrArray *findings)
 {
-    g_autofree char *text = msk_down_now_text(msk_down_now_of(totals));
+    for (unsigned i = 0; i < findings->len; i++) {
+        const MskFinding *finding = g_ptr_array_index(findings, i);
+
+        if (g_str_equal(finding->name, msk_finding_type(MSK_FOUND_HOST_SILENT)->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* After a power cut the engine takes no host for missing until the others have been back for a
+ * minute. @ret: (out) the hosts that are not back, and that nothing else counts yet. */
+static bool
+find_unheard(const MskViewQuery *query, const MskHostsView *view, MskNames *ret, GError **error)
+{
+    int64_t grace_us = MSK_SECONDS(msk_config_int(query->config, "host_failure", "startup_grace"));
+    g_autoptr(GPtrArray) uuids = NULL;
+
+    if (msk_store_hosts_not_back(query->store, grace_us + MSK_NOVA_DOWN_US, &uuids, error) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; i < view->hosts->len; i++) {
+        const MskHostRecord *record = g_ptr_array_index(view->hosts, i);
+
+        if (msk_host_record_shown_state(record) == MSK_HOST_IN_SERVICE &&
+            msk_host_is_alive(record) && !is_found_silent(msk_hosts_view_findings(view, record)) &&
+            g_ptr_array_find_with_equal_func(uuids, record->host->uuid, g_str_equal, NULL)) {
+            msk_names_add_name(ret, record->host->name);
+        }
+    }
+    return true;
+}
+
+static json_t *
+describe_down(const MskHistoryTotals *totals, const MskNames *unheard)
+{
+    g_autoptr(GString) text = g_string_new(NULL);
+    g_autofree char *known = msk_down_now_text(msk_down_now_of(totals));
+
+    g_string_append(text, known);
+    if (unheard->n > 0) {
+        g_string_append_printf(text,
+                               " %u host%s not checked in since all monitors were silent, as after "
+                               "a power cut: %s. %s instances may be down.",
+                               unheard->n, unheard->n == 1 ? " has" : "s have",
+                               msk_names_text(unheard), unheard->n == 1 ? "Its" : "Their");
+    }
     const MskJsonMember members[] = {
         {"instances", json_integer(totals->down.n_all)},
         {"unreachable", json_integer(totals->down.n[MSK_IS_UNREACHABLE])},
         {"undecided", json_integer(totals->down.n[MSK_IS_UNDECIDED])},
         {"hosts_not_counted", json_integer(totals->down.n_uncounted_hosts)},
         {"estimated", json_integer(totals->down.n_estimated)},
-        {"hosts_silent", json_integer(totals->n_silent)},
+        {"hosts_silent", json_integer(totals->n_silent + unheard->n)},
         {"left_down", json_integer(totals->n_left)},
-        {"text", json_string(text)},
+        {"text", msk_json_text(text->str)},
     };
 
     return msk_json_object(members, G_N_ELEMENTS(members));
@@ -43,6 +92,7 @@ typedef struct {
     unsigned n_failed_since; /* hosts whose instances still need room that the forecast counts on */
     unsigned n_unknown;      /* living hosts that the forecast lacks */
     unsigned n_unverified;   /* hosts with instances, and without check-ins */
+    unsigned n_left_out;     /* failed or missing hosts that still have instances */
 } Cover;
 
 static void
@@ -68,8 +118,12 @@ sum_up_protection(const MskHostsView *view)
     for (unsigned i = 0; i < view->hosts->len; i++) {
         const MskHostRecord *record = g_ptr_array_index(view->hosts, i);
         const MskProtection *one = g_hash_table_lookup(of_host, record->host->uuid);
+        const MskDownHost *down = msk_down_list_host(view->history->down, record->host->uuid);
 
         add_protection(&cover.sum, one);
+        cover.n_left_out +=
+            (!msk_host_is_alive(record) || msk_host_state_is_failed(record->state)) &&
+            down != NULL && (down->instances->len > 0 || down->is_uncounted);
         cover.n_unknown += one == NULL && record->state == MSK_HOST_IN_SERVICE &&
                            msk_host_is_alive(record) && !record->wish.maintenance;
         cover.n_failed_since += msk_host_state_is_failed(record->state) &&
@@ -153,7 +207,15 @@ judge_protection(const MskHostsView *view, const Cover *cover, const char *marki
                             : "Not known: no engine runs the checks; see [checks] interval.");
         return "unknown";
     }
-    tell_counts(sum, marking_key, text);
+    if (cover->n_left_out > 0 && msk_protection_total(sum) == 0) {
+        g_string_append(text, "No instance was counted on the hosts in service.");
+    } else {
+        tell_counts(sum, marking_key, text);
+    }
+    if (cover->n_left_out > 0) {
+        g_string_append_printf(text, " The instances of %u failed or missing host%s are left out.",
+                               cover->n_left_out, cover->n_left_out == 1 ? "" : "s");
+    }
     if (cover->n_unknown > 0) {
         g_string_append_printf(text, " The last forecast lacks the instances of %u host%s.",
                                cover->n_unknown, cover->n_unknown == 1 ? "" : "s");
@@ -164,7 +226,7 @@ judge_protection(const MskHostsView *view, const Cover *cover, const char *marki
     }
     if (cover->n_failed_since > 0) {
         g_string_append(text,
-                        " That was counted before the present failure, and may no longer hold.");
+                        " The count is older than the present failure, and may no longer hold.");
     }
     if (sum->n_protected < n) {
         return sum->n_protected + sum->n_uncertain == 0 ? "unprotected" : "partial";
@@ -321,6 +383,7 @@ msk_view_summary(const MskViewQuery *query, GError **error)
     int64_t now_us = g_get_real_time();
     g_auto(MskHostsView) view = {0};
     g_auto(MskFindingsView) findings = {0};
+    g_auto(MskNames) unheard = {0};
     g_autoptr(GPtrArray) segments = NULL;
     g_autoptr(GPtrArray) reboots = NULL;
     g_autoptr(GPtrArray) sources = NULL;
@@ -328,6 +391,7 @@ msk_view_summary(const MskViewQuery *query, GError **error)
 
     situation->is_brief = true;
     if (!msk_hosts_view_read(&stored, &view, error) ||
+        !find_unheard(&stored, &view, &unheard, error) ||
         !msk_situation_derive(situation, view.history, query->store, error) ||
         !msk_findings_view_read(&stored, &findings, error) ||
         msk_store_sources(query->store, &sources, error) != MSK_STORE_DONE ||
@@ -353,7 +417,7 @@ msk_view_summary(const MskViewQuery *query, GError **error)
         {"backend", json_string(msk_config_string(query->config, "DEFAULT", "compute_driver"))},
         {"engines", json_integer(view.n_engines)},
         {"findings_current", json_boolean(view.basis.are_current)},
-        {"down", describe_down(&totals)},
+        {"down", describe_down(&totals, &unheard)},
         {"needs", json_incref(needs.list)},
         {"needs_total", json_integer(needs.n)},
         {"protection", describe_protection(&view, query->config)},

@@ -64,6 +64,7 @@ static void
 add_evidence(const Page *self, const json_t *evidence)
 {
     g_autoptr(GString) text = g_string_new(msk_text_at(evidence, "text"));
+    const char *name = msk_text_at(evidence, "name");
     int64_t time_us = time_at(evidence, "time");
 
     if (time_us != 0) {
@@ -71,8 +72,8 @@ add_evidence(const Page *self, const json_t *evidence)
 
         g_string_append_printf(text, " %s ago", age);
     }
-    if (msk_text_at(evidence, "name") != NULL) {
-        g_string_append_printf(text, " (%s)", msk_text_at(evidence, "name"));
+    if (name != NULL && strstr(text->str, name) == NULL) {
+        g_string_append_printf(text, " (%s)", name);
     }
     msk_append_detail(self->out, "evidence", g_string_append_c(text, '.')->str);
     add_details(self, evidence);

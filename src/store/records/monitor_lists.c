@@ -555,6 +555,56 @@ msk_store_hosts_with_check_ins(MskStore *self, GPtrArray **ret, GError **error)
     return msk_rows_hand_over_list(result, ret, found);
 }
 
+typedef struct {
+    int64_t within_us;
+    GPtrArray *found;
+} NotBackQuery;
+
+#define OF_HOSTS   MSK_FROM_SENDERS " WHERE m.is_foreign = 0 AND m.host_uuid <> ''"
+#define IS_ON_TIME "s.interval_s > 0 AND " MSK_STAMP_DUE("s.") " >= ?"
+
+static MskStoreResult
+not_back_work(MskDb *db, void *data, GError **error)
+{
+    NotBackQuery *self = data;
+    MskRecordClock clock;
+    int64_t first_boot_us = 0;
+
+    if (!msk_record_clock_read(db, &clock, error)) {
+        return MSK_STORE_FAILED;
+    }
+    int found = msk_db_number(
+        db, "SELECT m.boot_seen_at" OF_HOSTS " AND " IS_ON_TIME " ORDER BY m.boot_seen_at LIMIT 1",
+        MSK_DB_ARGS(MSK_DB_I(clock.now.us)), &first_boot_us, error);
+
+    if (found < 0) {
+        return MSK_STORE_FAILED;
+    }
+    if (found == 0) {
+        first_boot_us = clock.now.us;
+    }
+    g_clear_pointer(&self->found, g_ptr_array_unref);
+    self->found =
+        clock.now.us - first_boot_us > self->within_us
+            ? g_ptr_array_new()
+            : msk_rows_read_texts(
+                  db,
+                  "SELECT m.host_uuid" OF_HOSTS " GROUP BY m.host_uuid HAVING MAX(s.seen_at) < ? "
+                  "AND MAX(s.interval_s + m.is_shutting_down) > 0 "
+                  "AND MAX(CASE WHEN " IS_ON_TIME " THEN 1 ELSE 0 END) = 0",
+                  MSK_DB_ARGS(MSK_DB_I(first_boot_us), MSK_DB_I(clock.now.us)), error);
+    return self->found != NULL ? MSK_STORE_DONE : MSK_STORE_FAILED;
+}
+
+MskStoreResult
+msk_store_hosts_not_back(MskStore *self, int64_t within_us, GPtrArray **ret, GError **error)
+{
+    NotBackQuery query = {.within_us = within_us};
+    MskStoreResult result = msk_store_look(self, not_back_work, &query, error);
+
+    return msk_rows_hand_over_list(result, ret, query.found);
+}
+
 static void
 free_late(void *data)
 {

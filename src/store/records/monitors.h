@@ -176,6 +176,13 @@ MskStoreResult msk_store_heartbeat_writers(MskStore *self, GPtrArray **ret,
 MskStoreResult msk_store_hosts_with_check_ins(MskStore *self, GPtrArray **ret,
                                               GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+/** msk_store_hosts_not_back: the hosts whose check-ins are overdue, while no host checks in that
+ * has run ever since their last one. That is how a power cut of the site looks.
+ *  @within_us: there are none once another host has been back for so long.
+ *  @ret: (out) (element-type char *) their uuids. Returns: DONE. */
+MskStoreResult msk_store_hosts_not_back(MskStore *self, int64_t within_us, GPtrArray **ret,
+                                        GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
 typedef enum {
     MSK_MONITOR_NONE,
     MSK_MONITOR_OVERDUE, /* or stopped */
