@@ -132,8 +132,6 @@ def test_a_guest_that_stops_its_agent_has_no_grace_period(it, site):
     answers(it, one)
     it.stop_cleanly()
     with one.without_agent():
-        wait_until(lambda: "disconnected" in site[0].virsh("dumpxml", "one"), 60,
-                   "the guest to close its channel")
         it.start_monitor()
         it.wait_posts(1)
         it.wait_log(f"({one.uuid}) hangs")
@@ -156,8 +154,6 @@ def test_a_guest_that_works_without_its_agent_is_reported_only_when_it_hangs(it,
     answers(it, one)
     it.stop_cleanly()
     with one.without_agent():
-        wait_until(lambda: "disconnected" in site[0].virsh("dumpxml", "one"), 60,
-                   "the guest to close its channel")
         one.run(work)
         it.start_monitor()
         it.wait_log(f"the agent of one ({one.uuid}) does not answer, but its guest still", count=6)

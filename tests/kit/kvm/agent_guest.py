@@ -130,6 +130,10 @@ class AgentGuest:
         channel.write_text(CHANNEL.format(path=self._socket, name="test", port=2))
         self.host.virsh("detach-device", self.name, str(channel), "--live")
         try:
+            # The test's port is disconnected first, before the guest has killed its processes.
+            wait_until(lambda: "name='org.qemu.guest_agent.0' state='disconnected'"
+                       in self.host.virsh("dumpxml", self.name), 60,
+                       f"{self.name} to close the channel of its agent")
             yield
         finally:
             self.restart()

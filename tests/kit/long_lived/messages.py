@@ -5,7 +5,7 @@ import time
 import typing
 
 from kit.host import whole_lines
-from kit.long_lived.reader import NOT_RUNNING, Message, Reader
+from kit.long_lived.reader import Message, Reader
 from kit.long_lived.site import NoAnswer, Site
 
 # The most messages that an event may cause, its repair included. Other events have no limit.
@@ -76,7 +76,7 @@ class Messages:
         if told and told[-1]["event"] != "incident_ended" and not self._site.waiting:
             yield f"no end has followed the message '{told[-1]['summary']}'"
         if told and self._site.waiting and sum(
-                told[-1]["counts"][state] for state in NOT_RUNNING) > 1:
+                told[-1]["counts"][state] for state in ("down", "unreachable", "undecided")) > 1:
             yield f"no message has followed '{told[-1]['summary']}'"
         if not told and any(MOST.get(name) for name in self._events):
             yield "no message has told of the incident"
