@@ -332,6 +332,15 @@ msk_note_startup_wait(MskHostRecord *record, const MskLifeCheck *check, MskSilen
                       msk_to_wall(silence.grace_end, record->ahead_us));
 }
 
+/* Each engine polls Nova by itself. One that has yet to find the host missing must not withdraw the
+ * fencing that another has announced, or is about to announce. */
+static bool
+may_lag_behind(const MskHostRecord *record, const MskLifeCheck *check)
+{
+    return record->wait_until.wall_us > msk_to_wall(check->now, record->ahead_us).wall_us ||
+           msk_age_us(record->evidence.missing_since, check->now) < MSK_NOVA_HEARTBEAT_US;
+}
+
 bool
 msk_note_silent_wait(MskHostRecord *record, const MskLifeCheck *check)
 {
@@ -372,6 +381,9 @@ msk_note_silent_wait(MskHostRecord *record, const MskLifeCheck *check)
         until = (MskWallTime){0};
     } else if (evidence->is_unreported && record->power.had_power &&
                record->power.unanswered_since.us == 0) {
+        if (silence.grade == MSK_SILENCE_NONE && may_lag_behind(record, check)) {
+            return false;
+        }
         reason = g_strdup_printf("host '%s' is silent, but has power. %s%s", name,
                                  silence.reason != NULL ? "It is not fenced now: "
                                                         : "It is to be fenced",

@@ -303,11 +303,33 @@ test_waits(void)
     }
 }
 
+static void
+test_second_engine(void)
+{
+    const Case frozen = {SILENT(21), .bmc = BMC_SAYS_ON};
+    const MskHostSettings settings = settings_of(&frozen);
+    const MskLifeCheck first = check_of(&frozen, &settings);
+    MskLifeCheck second = check_of(&(Case){.beat_s = 15, .check_in_s = 21}, &settings);
+    g_autoptr(MskHostRecord) record = new_record(&frozen);
+
+    g_assert_true(msk_note_silent_wait(record, &first));
+    int64_t promised_us = record->wait_until.wall_us;
+
+    g_assert_cmpint(promised_us, >, MSK_SECONDS(NOW_S));
+    g_assert_false(msk_note_silent_wait(record, &second));
+
+    /* A promise that was not kept is withdrawn. */
+    second.now.us = promised_us + 1;
+    g_assert_true(msk_note_silent_wait(record, &second));
+    g_assert_cmpint(record->wait_until.wall_us, ==, 0);
+}
+
 int
 main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/silence/what_follows_from_it", test_grades);
     g_test_add_func("/silence/what_the_host_waits_for", test_waits);
+    g_test_add_func("/silence/an_engine_that_lags_keeps_the_announced_fencing", test_second_engine);
     return g_test_run();
 }
