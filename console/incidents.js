@@ -13,7 +13,10 @@ const STATES = { needs_operator: ["failed", "needs you"],
                  repair: ["held", "not urgent"], closed: ["done", "over"] };
 
 /** @param {IncidentHead} incident @returns {[Tone, string]} */
-export function incidentLook({ state, result }) {
+export function incidentLook({ state, result, counts }) {
+    if (state === "repair" && counts.down > 0) {
+        return ["held", "instances are down"];
+    }
     return state === "closed" && (result === "left_down" || result === "unknown")
         ? ["held", "over"] : STATES[state];
 }

@@ -201,6 +201,7 @@ interface IncidentHead {
     start: Time;
     end: Time | null;
     sentences: string[];
+    counts: { down: number };
 }
 
 interface Incident extends IncidentHead {

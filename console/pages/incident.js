@@ -125,8 +125,9 @@ function drawHeading(incident) {
     return h("div.card.marked.incident", { key: "heading", class: tone },
         h("h1", null, incident.title),
         h("p.soft", null, pill(tone, state), " Began at ", time(start),
-          end === null ? `, ${duration(nowMs() - toMs(start))} ago. `
-                       : `, and lasted ${duration(toMs(end) - toMs(start))}. `,
+          end === null || incident.counts.down > 0
+              ? `, ${duration(nowMs() - toMs(start))} ago. `
+              : `, and lasted ${duration(toMs(end) - toMs(start))}. `,
           h("a", { href: timeline }, "Timeline")),
         drawTasks(incident),
         drawSteps(incident.steps));

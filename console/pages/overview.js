@@ -76,8 +76,9 @@ function whatNeedsYou(summary) {
 
     if (waiting.length > 0) {
         return { tone: incidentLook(waiting[0])[0], answer: count(waiting.length, "incident"),
-                 text: waiting[0].state === "repair" ? "It is not urgent."
-                                                     : "The engine waits for your decision." };
+                 text: waiting[0].state !== "repair" ? "The engine waits for your decision."
+                     : waiting.some(({ counts }) => counts.down > 0)
+                         ? "Instances are down until their host is back." : "It is not urgent." };
     }
     if (needs.length > 0) {
         return { tone: LEVEL_TONES[needs[0].level], answer: count(n, "thing"),

@@ -227,7 +227,8 @@ static MskHostAdvice
 advise(const MskHostRecord *status)
 {
     static const char *const advice[MSK_N_HOST_STATES] = {
-        [MSK_HOST_DOWN] = "Repair and start the host, then run",
+        [MSK_HOST_DOWN] = ("Repair the host, and start it by hand or with 'masakari-manage host "
+                           "power-on'. When it is up, run"),
         [MSK_HOST_RETURNING] = "To take it back now, run",
         [MSK_HOST_DEGRADED] =
             "Start nova-compute there; the engine then takes the host back, or run",

@@ -256,6 +256,10 @@ say_consequences(GString *text, const MskStepFacts *facts, MskRemedyKind kind)
     case MSK_DO_POWER_ON:
         g_string_printf(text, "The engine switches %s on through its fence device.", name);
         say_of(text, facts->instances, "can then start there again");
+        if (facts->has_overridable) {
+            g_string_append(text, " Once it is powered on, the waiting instances start on that "
+                                  "host, and can no longer be evacuated.");
+        }
         say_old_disks(text, facts);
         if (facts->boot_warning != NULL) {
             g_string_append_printf(text, " %s", facts->boot_warning);

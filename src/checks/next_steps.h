@@ -45,6 +45,7 @@ typedef struct {
         *rebuilt; /* (nullable) evacuated ones whose local disks are still on the host */
     const MskListedInstance *first_for_room; /* (nullable) the first that has a proposal */
     bool is_power_off_refused;               /* by a device that still says "on" */
+    bool has_overridable;                    /* `instance evacuate` applies to an instance */
     const GArray *left; /* (nullable) (element-type MskLeftInstance) one for each of @instances */
 } MskStepFacts;
 

@@ -69,7 +69,7 @@ steps_after(MskHostState state, const char *gate, unsigned flags, const char *ca
     }
     return msk_next_steps(&(MskStepFacts){&record, &overview, devices, flags & SILENT_DEVICE, names,
                                           names, (flags & NO_ROOM) ? names : NULL, names,
-                                          "Delete its queue.", names, NULL, false, left});
+                                          "Delete its queue.", names, NULL, false, false, left});
 }
 
 static GPtrArray *

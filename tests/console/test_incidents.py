@@ -121,3 +121,15 @@ def test_a_repaired_host_is_powered_on_returned_and_gets_its_instances_back(tab,
     cloud.lose("cmp1")
     follow_first_message(tab, cloud)
     bring_host_back(tab, cloud)
+
+
+def test_an_instance_that_waits_for_its_host_is_still_down(tab, cloud):
+    cloud.nova.boot("cmp1", "amphora", ram=256, metadata={"HA_Exclude": "True"})
+    tab.open(cloud.url, cloud.token)
+    cloud.lose("cmp1")
+    tab.show("incident", host="cmp1")
+    tab.wait_text(".incident", "down until its host is back", "instances are down", " ago.")
+    assert "lasted" not in tab.texts(".incident")[0]
+    tab.wait_text(".instances tr", "amphora", "excluded by its metadata")
+    tab.press("Overview")
+    tab.wait_text(".answers", "Instances are down until their host is back.")

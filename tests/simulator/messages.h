@@ -34,7 +34,8 @@ bool sim_message_has_host(const SimMessage *self, const SimHost *host);
 /** sim_message_is: whether the key has that text. */
 bool sim_message_is(const SimMessage *self, const char *key, const char *text);
 
-/** sim_check_last_message: @words: what its text has; after "not", what it lacks. */
+/** sim_check_last_message: @words: what its text has; after "not", what it lacks; after "once",
+ *  what it has exactly once. */
 void sim_check_last_message(char **words);
 
 /* ---- properties_messages.c ------------------------------------------------------------------- */

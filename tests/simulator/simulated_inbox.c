@@ -147,7 +147,8 @@ sim_check_last_message(char **words)
 {
     const SimMessage *last = sim_last_message(NULL);
     bool is_wanted = !g_str_equal(words[0], "not");
-    g_autofree char *phrase = g_strjoinv(" ", words + (is_wanted ? 0 : 1));
+    bool is_once = g_str_equal(words[0], "once");
+    g_autofree char *phrase = g_strjoinv(" ", words + (is_wanted && !is_once ? 0 : 1));
 
     if (last == NULL) {
         sim_fail("no message has arrived");
@@ -155,5 +156,8 @@ sim_check_last_message(char **words)
     if ((strstr(last->text, phrase) != NULL) != is_wanted) {
         sim_fail("the last message %s '%s': %s", is_wanted ? "lacks" : "has", phrase,
                  text_at(last->body, "summary"));
+    }
+    if (is_once && strstr(last->text, phrase) != g_strrstr(last->text, phrase)) {
+        sim_fail("the last message repeats '%s'", phrase);
     }
 }

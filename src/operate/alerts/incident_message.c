@@ -6,6 +6,8 @@
 #include "operate/views/view.h"
 #include "store/records/messages.h"
 
+#include <string.h>
+
 #define MAX_DESCRIBED 10u   /* hosts, and instances of each */
 #define MAX_OUTAGES   50u   /* lines for the instances that are back */
 #define MAX_LISTED    1000u /* instances as data */
@@ -117,6 +119,9 @@ add_steps(json_t *lines, const GPtrArray *steps)
         const MskNextStep *step = g_ptr_array_index(steps, i);
         g_autofree char *text = msk_next_step_text(step);
 
+        if (step->remedy.kind == MSK_DO_EVACUATE) {
+            continue; /* see add_overrides() */
+        }
         if (step->keeps_disks) {
             add_line(lines, "To keep the local disks instead: ", text);
         } else if (i == 0 && !step->is_recommended) {
@@ -127,6 +132,60 @@ add_steps(json_t *lines, const GPtrArray *steps)
             label = step->remedy.kind == MSK_DO_NOTHING ? "Then: " : "Or: ";
         }
     }
+}
+
+/* One line for all instances that can be evacuated against the options. */
+static void
+add_overrides(json_t *lines, const MskIncidentHost *host)
+{
+    g_autoptr(GString) losses = g_string_new(NULL);
+    const MskNextStep *last = NULL;
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < host->instances->len; i++) {
+        const GPtrArray *steps = ((const MskIncidentInstance *) host->instances->pdata[i])->steps;
+
+        for (unsigned k = 0; k < steps->len; k++) {
+            const MskNextStep *step = g_ptr_array_index(steps, k);
+
+            if (step->remedy.kind == MSK_DO_EVACUATE && ++n <= MAX_DESCRIBED) {
+                g_string_append_printf(losses, " %s", step->consequences);
+                last = step;
+            }
+        }
+    }
+    if (last == NULL) {
+        return;
+    }
+    if (n > MAX_DESCRIBED) {
+        g_string_append_printf(losses, " For the other %u, the command says what is lost.",
+                               n - MAX_DESCRIBED);
+    }
+    g_autofree char *for_any = msk_remedy_line(MSK_DO_EVACUATE, "INSTANCE");
+    g_autofree char *text = g_strdup_printf("%s. %s%s Run: %s", last->label, last->when,
+                                            losses->str, n == 1 ? last->remedy.line : for_any);
+
+    add_line(lines, "Instead of waiting: ", text);
+}
+
+/* While the engine goes on by itself, a step would only invite the reader to interfere. */
+static bool
+shows_steps(const MskIncidentHost *host)
+{
+    return host->state != MSK_RECOVERING;
+}
+
+static bool
+is_told_by_step(const MskIncidentHost *host, const char *cause)
+{
+    for (unsigned i = 0; shows_steps(host) && i < host->steps->len; i++) {
+        const MskNextStep *step = g_ptr_array_index(host->steps, i);
+
+        if (step->is_recommended && strstr(step->when, cause) != NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void
@@ -144,7 +203,8 @@ describe_instances(json_t *lines, const MskIncidentHost *host)
         /* Otherwise its text only says again that its host has failed. */
         if ((one->will_stay || is_undecided || is_left_down || host->failure <= MSK_FAILURE_HANG ||
              (host->steps->len == 0 && one->steps->len > 0)) &&
-            one->state < MSK_AFFECTED_BACK && one->text != NULL) {
+            one->state < MSK_AFFECTED_BACK && one->text != NULL &&
+            !is_told_by_step(host, one->text)) {
             add_line(lines, label, one->text);
         }
         if (is_left_down ||
@@ -154,7 +214,6 @@ describe_instances(json_t *lines, const MskIncidentHost *host)
     }
 }
 
-/* While the engine goes on by itself, a step would only invite the reader to interfere. */
 static void
 describe_host(json_t *lines, const MskIncidentHost *host)
 {
@@ -171,8 +230,9 @@ describe_host(json_t *lines, const MskIncidentHost *host)
         add_timed_line(lines, host->next, host->next_at_us);
     }
     describe_instances(lines, host);
-    if (host->state != MSK_RECOVERING) {
+    if (shows_steps(host)) {
         add_steps(lines, host->steps);
+        add_overrides(lines, host);
     }
 }
 

@@ -172,6 +172,7 @@ typedef enum {
     MSK_TROUBLE_SERVICE,
     MSK_TROUBLE_REBOOT,
     MSK_TROUBLE_PLANNED,
+    MSK_TROUBLE_OVER, /* it was silent or isolated, and answers again */
     MSK_TROUBLE_NONE, /* only instances have failed on it; keep last */
 } MskHostTrouble;
 

@@ -259,6 +259,7 @@ read_steps(MskIncidentHost *self, const MskIncidentHostFacts *facts,
     }
     if (facts->down != NULL && !known.overview->of_observer) {
         add_overrides(self, facts->down->overridable);
+        known.has_overridable = facts->down->overridable->len > 0;
     }
     g_ptr_array_unref(self->steps);
     self->steps = list_steps(self, known, origins, sources->history->down);

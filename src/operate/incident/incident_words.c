@@ -25,6 +25,7 @@ static const struct {
     [MSK_TROUBLE_SERVICE] = {"lost nova-compute", "lost nova-compute"},
     [MSK_TROUBLE_REBOOT] = {"shut down or rebooted", "shut down or rebooted"},
     [MSK_TROUBLE_PLANNED] = {"was shut down for maintenance", "were shut down for maintenance"},
+    [MSK_TROUBLE_OVER] = {"answers again", "answer again"},
 };
 
 static const char *
@@ -100,8 +101,12 @@ msk_incident_trouble(const MskIncidentHost *host, const MskHistoryEntry *entry)
     MskHostTrouble present =
         host->is_current && entry == host->entry ? present_trouble(host) : MSK_TROUBLE_NONE;
 
-    if (present != MSK_TROUBLE_NONE || was_only_away(entry)) {
-        return present != MSK_TROUBLE_NONE ? present : MSK_TROUBLE_SILENT;
+    if (present != MSK_TROUBLE_NONE) {
+        return present;
+    }
+    if (was_only_away(entry)) {
+        return host->is_current && msk_host_is_alive(host->record) ? MSK_TROUBLE_OVER
+                                                                   : MSK_TROUBLE_SILENT;
     }
     return failure == MSK_FAILURE_REBOOT ||
                    (entry != NULL && entry->host_state == MSK_ENTRY_HOST_ALIVE)
@@ -123,7 +128,7 @@ tell_missing(const MskIncidentHost *self)
                    "are probably working.";
     }
     if (record->state == MSK_HOST_DOWN && self->counts.n[MSK_AFFECTED_DOWN] > 0) {
-        return "has failed, and is not up again yet.";
+        return "has failed. The instances that stay on it are down until it is back.";
     }
     if (record->state == MSK_HOST_DOWN || msk_host_record_awaits_boot(record)) {
         return record->wish.maintenance ? "was evacuated, and is on maintenance."
@@ -278,9 +283,22 @@ append_instances(GString *title, const MskIncidentView *self, const MskIncidentF
                            first->host->name);
 }
 
-static void
-append_counts(GString *title, const MskIncidentCounts *counts)
+/* The end of a recovery must not read as the end of the outage. */
+static const char *
+down_words(const MskIncidentView *self)
 {
+    unsigned n = self->counts.n[MSK_AFFECTED_DOWN];
+
+    if (self->state != MSK_AWAITS_REPAIR || self->counts.will_stay < n) {
+        return "down";
+    }
+    return n == 1 ? "down until its host is back" : "down until their host is back";
+}
+
+static void
+append_counts(GString *title, const MskIncidentView *self)
+{
+    const MskIncidentCounts *counts = &self->counts;
     const char *of_uncounted = counts->hosts_with_power == counts->hosts_not_counted ? "unreachable"
                                : counts->hosts_in_doubt > 0 ? "down or unreachable"
                                                             : "down";
@@ -289,7 +307,7 @@ append_counts(GString *title, const MskIncidentCounts *counts)
         const char *words;
     } parts[] = {
         {counts->n[MSK_AFFECTED_DOWN] + counts->n[MSK_AFFECTED_UNDECIDED] - counts->in_doubt,
-         "down"},
+         down_words(self)},
         {counts->in_doubt, "down or unreachable"},
         {counts->n[MSK_AFFECTED_UNREACHABLE], "unreachable"},
         {counts->n[MSK_AFFECTED_LEFT_DOWN], "left down"},
@@ -329,7 +347,7 @@ static char *
 finish_title(GString *title, const MskIncidentView *self)
 {
     g_string_append(title, ": ");
-    append_counts(title, &self->counts);
+    append_counts(title, self);
     g_string_append(title, self->state == MSK_NEEDS_OPERATOR ? ", needs you"
                            : self->state == MSK_RECOVERING   ? ", no action needed yet"
                                                              : "");

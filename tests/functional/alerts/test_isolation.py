@@ -91,7 +91,7 @@ def test_one_message_calls_a_person_and_the_incident_ends_by_itself(is_reported)
         site.plug_cable()
         ended = pager.first(event="incident_ended")
         assert (ended["level"], ended["summary"]) == (
-            "info", "cmp1 stopped answering: no instance down")
+            "info", "cmp1 answers again: no instance down")
         assert "cmp1 answers again, and nothing was evacuated." in ended["lines"]
         assert [one for one in pager.all() if "incident" in one] == [called, ended]
         assert site.nova.machine.runs() and site.nova.orders == []

@@ -67,6 +67,7 @@ def test_return_takes_all_steps_and_says_what_is_missing():
         site.engine()
         site.finish(site.report())
         assert host_of(site, "cmp1")["command"] == "masakari-manage host return cmp1"
+        assert "host power-on" in host_of(site, "cmp1")["advice"]
         assert "Start the host and its nova-compute" in refused(site, "host return cmp1")
 
         nova.start_host("cmp1")
