@@ -152,12 +152,10 @@ sim_check_last_message(char **words)
 
     if (last == NULL) {
         sim_fail("no message has arrived");
-    }
-    if ((strstr(last->text, phrase) != NULL) != is_wanted) {
+    } else if ((strstr(last->text, phrase) != NULL) != is_wanted) {
         sim_fail("the last message %s '%s': %s", is_wanted ? "lacks" : "has", phrase,
                  text_at(last->body, "summary"));
-    }
-    if (is_once && strstr(last->text, phrase) != g_strrstr(last->text, phrase)) {
+    } else if (is_once && strstr(last->text, phrase) != g_strrstr(last->text, phrase)) {
         sim_fail("the last message repeats '%s'", phrase);
     }
 }

@@ -77,11 +77,11 @@ read_view(MskView view, bool is_live)
     g_autoptr(MskConfig) config = msk_config_load(
         schema, &(MskConfigSources){.overrides = sim_is_set(*restarts_all) ? restarts_all : NULL},
         NULL);
-    json_t *root =
+    json_auto_t *root =
         view(&(MskViewQuery){.config = config, .store = sim_store(), .is_live = is_live}, &error);
 
     g_assert_no_error(error);
-    return root;
+    return json_incref(root);
 }
 
 static const char *

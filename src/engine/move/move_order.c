@@ -284,7 +284,7 @@ waits_beyond(const MskMoveOrder *self, int64_t until_us)
         MSK_RECOVERY_STORE(recovery, msk_store_start_queue, NULL, &entries) != MSK_STORE_DONE) {
         return false;
     }
-    for (unsigned i = 0; i < self->waiting->len; i++) {
+    for (unsigned i = 0; entries != NULL && i < self->waiting->len; i++) {
         const MskMove *move = g_ptr_array_index(self->waiting, i);
         const MskStartEntry *entry = msk_start_entries_find(entries, move->instance->uuid);
 

@@ -333,7 +333,9 @@ list_news(const Message *self, MskPartNews news)
         const MskIncidentPart *part = part_at(self, i);
 
         if (part->news == news) {
-            g_array_append_vals(failures, &(MskIncidentFailure){part->host, part->entry}, 1);
+            const MskIncidentFailure failure = {part->host, part->entry};
+
+            g_array_append_val(failures, failure);
         }
     }
     return failures;

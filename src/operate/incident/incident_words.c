@@ -362,8 +362,9 @@ msk_incident_title(const MskIncidentView *self)
 
     for (unsigned i = 0; i < self->hosts->len; i++) {
         const MskIncidentHost *host = g_ptr_array_index(self->hosts, i);
+        const MskIncidentFailure failure = {host, host->entry};
 
-        g_array_append_vals(failures, &(MskIncidentFailure){host, host->entry}, 1);
+        g_array_append_val(failures, failure);
     }
     if (!append_hosts(title, failures)) {
         append_instances(title, self, &g_array_index(failures, MskIncidentFailure, 0),
