@@ -632,7 +632,8 @@ word_of(const MskClusterHost *host)
     if (host->condition == MSK_NODE_UP || host->is_member) {
         return MSK_CLUSTER_MEMBER;
     }
-    return host->left_in_order ? MSK_CLUSTER_LEFT : MSK_CLUSTER_LOST;
+    /* After a power cut of the site, Pacemaker shows a host that stays off as cleanly shut down. */
+    return host->left_in_order && !host->is_unseen ? MSK_CLUSTER_LEFT : MSK_CLUSTER_LOST;
 }
 
 static void
