@@ -7,7 +7,7 @@ import sqlite3
 from fakes.nova import ModelNova
 from kit.host import wait_until
 from kit.pacemaker.fencing import Machine
-from kit.product.commands import done, host_of, refused, status, wait_for
+from kit.product.commands import done, host_of, refusal, status, wait_for
 from kit.product.fenced_site import FencedSite, wait_finding
 from kit.product.pager import Pager
 
@@ -54,7 +54,9 @@ def test_instances_wait_after_two_frozen_hosts_until_each_is_retried():
         assert "have both frozen" in lines
         assert f"Run: masakari-manage recovery retry {innocent}" in lines
         assert "Find out why its hosts have frozen" in status(site, "report").stdout
-        assert "instance give-up" in refused(site, f"recovery cancel {innocent}")
+        # The checks go on changing the hosts' findings, so only what is down can be compared.
+        assert "instance give-up" in refusal(site, f"recovery cancel {innocent}")
+        assert {one["uuid"] for one in host_of(site, "cmp3")["down"]} == {culprit, innocent}
 
         assert "goes on" in done(site.services, f"recovery retry {innocent}")
         wait_until(lambda: nova.servers[innocent].host == "cmp4" and nova.runs(innocent), 60,

@@ -66,6 +66,7 @@ def whole_segment_loses_power(scene: Scene) -> None:
     scene.judge.wait("the check of their fence devices", lambda: all(
         [device["state"] for device in scene.site.shown(machine)["fence_devices"]] == ["verified"]
         for machine in hosts))
+    scene.judge.let_pass(20)  # until their monitors have checked in for the new records
     scene.judge.after_repair()
     for machine in hosts:
         machine.cut_power()
