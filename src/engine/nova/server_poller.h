@@ -30,7 +30,7 @@ typedef struct {
 } MskEvacuationWait;
 
 typedef enum {
-    MSK_POLLED_NOTHING,   /* the time is over, or the recovery was stopped */
+    MSK_POLLED_NOTHING,   /* it has timed out, or the recovery was stopped */
     MSK_POLLED_PLACEMENT, /* a target has claimed it */
     MSK_POLLED_END,
 } MskPolled;

@@ -38,7 +38,7 @@ bool msk_start_is_expected(const MskStartFacts *facts);
 MskStartState msk_start_settle(const MskStartFacts *facts);
 
 /** msk_start_not_before: @queue: (element-type MskStartEntry)
- *  Returns: when the delays of the running instances that come before @entry are over; or 0. */
+ *  Returns: when the delays of the running instances that come before @entry expire; or 0. */
 MskRecordTime msk_start_not_before(const MskStartEntry *entry, const GPtrArray *queue);
 
 /** msk_start_entry_of: Returns: (transfer full) for msk_store_start_enter(). */
