@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 project('masakari-c', 'c',
-  version: '0.6.0', license: 'Apache-2.0', meson_version: '>=0.56',
+  version: '0.7.0', license: 'Apache-2.0', meson_version: '>=0.56',
   default_options: ['c_std=gnu17', 'warning_level=3', 'werror=true', 'buildtype=debugoptimized',
                     'b_ndebug=false', 'b_pie=true', 'b_lundef=true'])
 

@@ -4,7 +4,7 @@
 # Has Kolla-Ansible run masakari-c. Copy this file to /etc/kolla/globals.d/, and see docs/install/kolla-ansible.md.
 
 # The image masakari-c-kolla of `make image`, in the registry that your hosts use.
-masakari_c_image: "{{ docker_registry }}/masakari-c-kolla:0.6.0"
+masakari_c_image: "{{ docker_registry }}/masakari-c-kolla:0.7.0"
 
 masakari_api_image_full: "{{ masakari_c_image }}"
 masakari_engine_image_full: "{{ masakari_c_image }}"

@@ -6,7 +6,7 @@
 images:
   tags:
     # The image masakari-c of `make image`, in the registry that your nodes use.
-    db_sync: &image registry.example.org/masakari-c:0.6.0
+    db_sync: &image registry.example.org/masakari-c:0.7.0
     masakari_api: *image
     masakari_engine: *image
     masakari_host_monitor: *image
