@@ -288,7 +288,7 @@ def neutron(stage: Stage) -> None:
 
 
 def long_lived(stage: Stage) -> None:
-    """three sites with racks and switches live through failures and operations, without a reset"""
+    """four sites with racks and switches live through failures and operations, without a reset"""
     stage.pytest(build_plain(stage), ["--capture=no", "tests/long_lived"], workers=0)
 
 
@@ -393,7 +393,7 @@ STAGES = {
     "storage": Plan(storage, CHAIN),
     "nfs": Plan(nfs, GUESTS),
     "neutron": Plan(neutron, CHAIN),
-    "long-lived": Plan(long_lived, f"{TEST} cluster"),
+    "long-lived": Plan(long_lived, CHAIN),
     "bare": Plan(bare, f"{TEST} bare"),
     "bare-full": Plan(bare_full, f"{TEST} bare"),
     "role-chain": Plan(role_chain, f"{CHAIN} role"),

@@ -12,10 +12,10 @@ import sys
 
 from kit.daemon import SYSTEM_PATH
 from kit.host import KEEP, KitError, environment, short_directory
-from kit.long_lived import history
+from kit.long_lived import history, storage
 from kit.long_lived.events import EVENTS
 from kit.long_lived.judge import Fault
-from kit.long_lived.modes import Mode
+from kit.long_lived.modes import WITH_CEPH, Mode
 from kit.long_lived.site import Site
 from kit.long_lived.timeline import Timeline
 
@@ -78,6 +78,8 @@ def main() -> int:
         return 0
     if args.inside and os.getpid() == 1:
         return run_inside(args)
+    if args.mode in WITH_CEPH:
+        storage.image()
     directory = short_directory(args.mode.value)
     directory.chmod(0o755)  # Pacemaker's daemons log there under their own user
     status = subprocess.call(

@@ -12,7 +12,7 @@ from fakes.fault_server import Answer, Request
 from fakes.nova import POWER_OFF, POWER_ON, Host, Migration, Server
 from fakes.volumes import NovaWithVolumes
 from kit.long_lived.balancer import API_PORT
-from kit.long_lived.hypervisor import End
+from kit.long_lived.hypervisor import Disk, End
 from kit.long_lived.machine import ComputeHost, Machine
 from kit.long_lived.network import CORE
 
@@ -35,15 +35,20 @@ class Compute:
 class Cloud(NovaWithVolumes):
     """`outages` may hold "nova-api", "keystone" and "rabbitmq". `wanted` has the instances that
     their owners want to run, and `second_copies` describes each start of one that was running.
-    `dead_targets` describes each evacuation that went to a host without power."""
+    `dead_targets` describes each evacuation that went to a host without power.
+    `needs_marks`: whether only instances with HA_Enabled are restarted after a crash."""
 
-    def __init__(self, disks: pathlib.Path, controls: list[Machine]) -> None:
+    def __init__(self, disks: pathlib.Path, controls: list[Machine], usual_disk: Disk,
+                 needs_marks: bool) -> None:
         super().__init__(hosts=(), evacuation_s=6, spread_s=3, heartbeat_s=REPORT_S, conductors=1)
         self.outages: set[str] = set()
         self.wanted: set[str] = set()
         self.second_copies: list[str] = []
         self.dead_targets: list[str] = []
         self._disks = disks
+        self._usual_disk = usual_disk
+        self._disk_kinds: dict[str, Disk] = {}
+        self._metadata = {"HA_Enabled": "True"} if needs_marks else {}
         self._controls = {machine.name: machine for machine in controls}
         self._computes: dict[str, Compute] = {}
         self._issued: dict[str, object] = {}
@@ -69,10 +74,12 @@ class Cloud(NovaWithVolumes):
     # -- the truth
 
     def hosts_of(self, instance: str) -> list[str]:
-        """Where an instance really runs."""
+        """Where an instance really runs. A copy that Ceph has blocked has lost its disk."""
         with self.lock:
+            is_local = self._disk_kinds[instance] is Disk.LOCAL
             return [name for name, compute in self._computes.items()
-                    if instance in compute.machine.hypervisor.running]
+                    if instance in compute.machine.hypervisor.running
+                    and (is_local or not compute.machine.is_blocked)]
 
     def down(self) -> set[str]:
         """The instances that should run, and do not."""
@@ -86,11 +93,14 @@ class Cloud(NovaWithVolumes):
 
     # -- what owners, guests and administrators do
 
-    def create(self, machine: ComputeHost, mib: int = INSTANCE_MIB) -> str:
-        """A new instance that is marked for recovery; returns its UUID."""
+    def create(self, machine: ComputeHost, mib: int = INSTANCE_MIB,
+               disk: Disk | None = None) -> str:
+        """A new instance that the site protects; returns its UUID."""
         with self.lock:
             instance = self.boot(machine.name, f"vm{len(self.servers) + 1}", ram=mib,
-                                 metadata={"HA_Enabled": "True"}, launched=time.time())
+                                 metadata=dict(self._metadata), launched=time.time(),
+                                 has_image=disk in (Disk.RBD_IMAGE, Disk.LOCAL))
+            self._disk_kinds[instance] = disk or self._usual_disk
             (self._disks / instance).write_bytes(bytes(4096))
             self.start_instance(instance, "create")
             return instance
@@ -144,6 +154,7 @@ class Cloud(NovaWithVolumes):
         """Installs nova-compute, which registers its service when it first starts."""
         with self.lock:
             self._computes[machine.name] = Compute(machine)
+            machine.hypervisor.disk_kinds = self._disk_kinds
 
     def delete_compute(self, machine: ComputeHost) -> None:
         """openstack compute service delete"""
@@ -228,7 +239,10 @@ class Cloud(NovaWithVolumes):
             service.died_at = None if is_up else service.died_at or now
         for name, compute in self._computes.items():
             machine = compute.machine
-            if not (has_bus and machine.is_reachable and machine.systemd.state == "running"):
+            # nova-compute needs Ceph to start, but not to send its heartbeats.
+            is_refused = machine.is_blocked and compute.boot != machine.boots
+            if is_refused or not (has_bus and machine.is_reachable
+                                  and machine.systemd.state == "running"):
                 compute.next_report = now + random.uniform(4, 15)  # to start, or to reconnect
                 if self.hears(machine):
                     self.kill_host(name)

@@ -18,7 +18,7 @@ History = list[list[Event]]
 
 
 def deal(seed: int) -> dict[Mode, list[Event]]:
-    """Shares the events out, so that the three default histories together have all of them."""
+    """Shares the events out, so that the default histories together have all of them."""
     hands = {mode: [one for one in EVENTS.values() if one.in_each_mode and mode in one.modes]
              for mode in Mode}
     rest = [one for one in EVENTS.values() if not one.in_each_mode]

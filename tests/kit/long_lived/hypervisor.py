@@ -4,6 +4,7 @@
 It speaks libvirt's remote protocol. libvirt's test driver cannot migrate, and thirty real libvirtd
 with their QEMU processes would not fit on two cores.
 """
+import base64
 import contextlib
 import enum
 import io
@@ -14,6 +15,8 @@ import threading
 import uuid
 
 from kit.long_lived import sockets
+from kit.storage.ceph import INSTANCE_POOL, VOLUME_POOL, Ceph
+from kit.storage.ceph_hosts import rbd_disk
 
 REMOTE_PROGRAM, KEEPALIVE_PROGRAM = 0x20008086, 0x6b656570
 REPLY, MESSAGE = 1, 2
@@ -25,9 +28,19 @@ LIST_ACTIVE, LIST_INACTIVE = 1, 2
 DEFINED, UNDEFINED, STARTED, SUSPENDED, RESUMED, STOPPED, SHUTDOWN = range(7)  # virDomainEventType
 
 CAPABILITIES = "<capabilities><host><uuid>{uuid}</uuid></host></capabilities>"
-DOMAIN = """<domain type='kvm'><name>{name}</name><uuid>{uuid}</uuid><devices>
-<disk type='file' device='disk'><driver name='qemu' type='raw'/><source file='{disk}'/>
-<target dev='vda' bus='virtio'/></disk></devices></domain>"""
+DOMAIN = """<domain type='kvm'><name>{name}</name><uuid>{uuid}</uuid>
+<devices>{disk}</devices></domain>"""
+FILE = """<disk type='file' device='disk'><driver name='qemu' type='raw'/><source file='{path}'/>
+<target dev='vda' bus='virtio'/></disk>"""
+CEPH_SECRET = 2  # virSecretUsageType
+
+
+class Disk(enum.Enum):
+    """Where the one disk of an instance is."""
+    SHARED_FILE = enum.auto()  # a volume on a share
+    RBD_VOLUME = enum.auto()
+    RBD_IMAGE = enum.auto()  # Nova does not tell it from a local disk
+    LOCAL = enum.auto()
 
 
 class Call(enum.IntEnum):
@@ -40,6 +53,8 @@ class Call(enum.IntEnum):
     LOOKUP_BY_UUID = 24
     SUPPORTS_FEATURE = 60
     AUTH_LIST = 66
+    LOOKUP_SECRET = 141
+    GET_SECRET = 145
     IS_ACTIVE = 150
     GET_STATE = 212
     LIST_DOMAINS = 273
@@ -90,7 +105,10 @@ class Hypervisor:
         self.uri = f"qemu+unix:///system?socket={path}"
         self.running: dict[str, int] = {}  # the domain ID, by UUID
         self.defined: dict[str, int] = {}  # why it is shut off, by UUID
+        self.ceph: Ceph | None = None
+        self.disk_kinds: dict[str, Disk] = {}  # by UUID; the cloud shares one among all hosts
         self._disks = disks
+        self._local_disks = path.parent / "disk" / "instances"
         self._machine_uuid = machine_uuid
         self._lock = lock
         self._last_id = 0
@@ -155,6 +173,17 @@ class Hypervisor:
                  if wanted & (LIST_ACTIVE if instance in self.running else LIST_INACTIVE)]
         return _xdr(len(found), *found, len(found))
 
+    def _disk(self, instance: str) -> str:
+        kind = self.disk_kinds[instance]
+        if kind is Disk.LOCAL:
+            self._local_disks.mkdir(exist_ok=True)
+            (self._local_disks / instance).touch()
+            return FILE.format(path=self._local_disks / instance)
+        if self.ceph is None:
+            return FILE.format(path=self._disks / instance)
+        pool = VOLUME_POOL if kind is Disk.RBD_VOLUME else INSTANCE_POOL
+        return rbd_disk(self.ceph, f"{pool}/{instance}", self.ceph.address)
+
     def _answer(self, call: int, body: bytes, client: socket.socket) -> bytes:
         domain = body[24:40]  # its UUID follows its name, which always has the same length
         match call:
@@ -177,7 +206,12 @@ class Hypervisor:
                 return self._domain(self._find(body[:16]))
             case Call.GET_XML:
                 found = self._find(domain)
-                return _xdr(DOMAIN.format(name=_name(found), uuid=found, disk=self._disks / found))
+                return _xdr(DOMAIN.format(name=_name(found), uuid=found, disk=self._disk(found)))
+            case Call.LOOKUP_SECRET:
+                return _xdr(body[:16], CEPH_SECRET, "ceph")
+            case Call.GET_SECRET if self.ceph:
+                key = base64.b64decode(self.ceph.key)
+                return _xdr(len(key), key, bytes(-len(key) % 4))
             case Call.GET_AUTOSTART:
                 return _xdr(False)
             case Call.IS_ACTIVE:

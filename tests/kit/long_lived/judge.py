@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The judge knows the truth, and asks six questions:
 
-1. Was a healthy host switched off?
+1. Was a healthy host fenced?
 2. Does each instance run exactly once?
 3. Do the views say so?
 4. Does the runbook lead back to green?
@@ -21,6 +21,7 @@ import typing
 
 from kit.long_lived.machine import ComputeHost
 from kit.long_lived.messages import Messages, feed
+from kit.long_lived.modes import Mode
 from kit.long_lived.reader import FIRST_S, LATER_S, SLACK_S, Reader
 from kit.long_lived.site import Json, NoAnswer, Site
 
@@ -85,8 +86,8 @@ class Judge:
 
     @contextlib.contextmanager
     def admitting(self, hosts: list[ComputeHost]) -> typing.Iterator[None]:
-        """Inside this block, each of these hosts may be switched off once although it is healthy.
-        Use it only for what the manual admits, and name the page."""
+        """Inside this block, each of these hosts may be fenced although it is healthy, as often as
+        it is listed. Use it only for what the manual admits, and name the page."""
         self._admitted = list(hosts)
         yield
         self._check_harm()
@@ -130,19 +131,23 @@ class Judge:
     def _check_harm(self) -> None:
         if not self._feeder.is_alive():
             raise Fault("the thread that reads the messages has ended")
-        if harm := [*self._power_offs(), *self._other_harm(), *self.reader.faults]:
+        if harm := [*self._switchings(), *self._other_harm(), *self.reader.faults]:
             raise Fault("\n".join(harm))
 
-    # -- 1. Was a healthy host switched off?
+    # -- 1. Was a healthy host fenced?
 
-    def _power_offs(self) -> Objections:
+    def _switchings(self) -> Objections:
         for machine in self._site.hosts + self._site.retired:
-            while machine.healthy_power_offs:
-                at = machine.healthy_power_offs.pop(0)
+            while machine.healthy_fencings:
+                how = machine.healthy_fencings.pop(0)
                 if machine in self._admitted:
                     self._admitted.remove(machine)
                 else:
-                    yield f"the healthy host {machine.name} was switched off at {at}"
+                    yield f"the healthy host {machine.name} was {how}"
+            while machine.power_ons:
+                at = machine.power_ons.pop(0)
+                if machine.name in self.reader.planned or self._site.mode is not Mode.RECOMMENDED:
+                    yield f"{machine.name} had to stay off, and was switched on at {at}"
 
     # -- 2. Does each instance run exactly once?
 
@@ -150,7 +155,7 @@ class Judge:
         yield from self._cloud.second_copies
         for instance, host in self.left_in_place.items():
             if (server := self._cloud.servers[instance]).host != host:
-                yield f"the stopped instance {server.name} was evacuated from {host}"
+                yield f"{server.name} had to stay on {host}, and was evacuated"
         for machine in [*self._site.controls, *self._site.hosts]:
             yield from machine.exits
 
@@ -193,7 +198,7 @@ class Judge:
             state, is_missing = tiles[machine.name]["state"], tiles[machine.name]["missing"]
             if machine.is_reachable:
                 is_true = state in ("in_service", "returning", "maintenance") and not is_missing
-            elif machine.name in self.left_in_place.values():
+            elif machine.name in self.reader.planned & set(self.left_in_place.values()):
                 is_true = True  # it is off on purpose, and need not be shown as failed
             else:
                 is_true = is_missing if self._cloud.down() else state in ("down", "maintenance")
@@ -246,6 +251,9 @@ class Judge:
             yield "no engine keeps the findings current"
         if summary["protection"]["state"] != "protected" and not waiting:
             yield f"the summary says: {summary['protection']['text']}"
+        for machine in self._site.hosts:
+            if machine.is_blocked:
+                yield f"{machine.name} is on Ceph's blocklist"
         for name, service in self._cloud.hosts.items():
             if (service.forced_down or not service.enabled) and not (waiting and name in waiting):
                 yield f"the compute service of {name} is disabled or forced down"

@@ -50,6 +50,8 @@ class Machine:
         self.has_power = False
         self.is_running = False
         self.is_connected = True
+        self.has_storage_port = False
+        self.reaches_storage = True
         self.boots = 0
         self.host = Host(name)
         self._timeline = timeline
@@ -88,6 +90,14 @@ class Machine:
             if self.is_running:
                 network.set_link(self._port, is_connected)
 
+    def connect_storage(self, is_connected: bool) -> None:
+        """The same for its port of the storage network."""
+        with self._lock:
+            self._timeline.note(f"{self.name} {'reaches' if is_connected else 'loses'} Ceph")
+            self.reaches_storage = is_connected
+            if self.is_running:
+                network.set_link(f"s-{self._port}", is_connected)
+
     def block_corosync(self, is_blocked: bool) -> None:
         """Drops its UDP, as a wrong firewall rule does. TCP still works."""
         self._timeline.note(f"{self.name} {'drops' if is_blocked else 'passes'} UDP")
@@ -112,6 +122,8 @@ class Machine:
             self._timeline.note(f"{self.name} stops running")
             self.is_running = False
             network.set_link(self._port, False)
+            if self.has_storage_port:
+                network.set_link(f"s-{self._port}", False)
             self.host.crash()
             self.host.close()
             self.processes.clear()
@@ -148,6 +160,13 @@ class Machine:
 
     def _plug_in(self) -> None:
         """Adds the further interfaces of this boot."""
+        if self.has_storage_port:
+            network.ip(f"link add s-{self._port} master {network.STORAGE_SWITCH} type veth peer"
+                       f" name eth1 address 02:00:00:00:02:{self.number:02x}"
+                       f" netns {self.host.init_pid}")
+            network.set_link(f"s-{self._port}", self.reaches_storage)
+            self.host.run(["sh", "-ec", f"ip address add {network.storage_address(self.number)}/24"
+                                        " dev eth1; ip link set eth1 up"])
 
     # -- services
 
@@ -188,8 +207,8 @@ class Machine:
 
 
 class ComputeHost(Machine):
-    """A machine with instances and a BMC. `healthy_power_offs` has the times at which the BMC was
-    told to switch it off while it was healthy."""
+    """A machine with instances and a BMC. `healthy_fencings` says how and when it was fenced
+    while it was healthy, and `power_ons` has the times at which the BMC has switched it on."""
 
     def __init__(self, number: int, rack: str, site_dir: pathlib.Path, timeline: Timeline,
                  cloud_lock: threading.RLock, bmc_has_uuid: bool) -> None:
@@ -197,10 +216,12 @@ class ComputeHost(Machine):
         machine_uuid = str(uuid.uuid4())
         self.hypervisor = Hypervisor(self.dir / "libvirtd", site_dir / "share", machine_uuid,
                                      cloud_lock)
-        self.healthy_power_offs: list[str] = []
+        self.healthy_fencings: list[str] = []
+        self.power_ons: list[str] = []
+        self.is_blocked = False
         self.bmc_has_uuid = bmc_has_uuid
         self.bmc_answers = False
-        self.bmc = Bmc(self.dir, Chassis(lambda: self.has_power, self._fence, self.power_on),
+        self.bmc = Bmc(self.dir, Chassis(lambda: self.has_power, self._fence, self._switch_on),
                        network.bmc_address(number), 623,
                        uuid=machine_uuid if bmc_has_uuid else None)
         self.connect_bmc(True)
@@ -212,7 +233,16 @@ class ComputeHost(Machine):
         self.bmc_answers = answers
         network.ip(f"address {'add' if answers else 'delete'} {self.bmc.address}/32 dev lo")
 
+    def set_blocked(self, is_blocked: bool) -> None:
+        """Notes whether Ceph's blocklist has it."""
+        if is_blocked != self.is_blocked:
+            self._timeline.progress(f"  Ceph {'blocks' if is_blocked else 'admits'} {self.name}")
+            self.is_blocked = is_blocked
+            if is_blocked and self.hypervisor.running:
+                self.healthy_fencings.append(f"put on the blocklist at {time.strftime('%T')}")
+
     def _plug_in(self) -> None:
+        super()._plug_in()
         network.ip(f"link add t-{self._port} up type veth peer name {UPLINK}"
                    f" netns {self.host.init_pid}")
         self.host.run(["ip", "link", "set", UPLINK, "up"])
@@ -238,5 +268,12 @@ class ComputeHost(Machine):
             self._timeline.progress(f"  the BMC of {self.name} switches it off; it was"
                                     f" {'healthy' if self.is_healthy else 'frozen'}")
             if self.is_healthy:
-                self.healthy_power_offs.append(time.strftime("%T"))
+                self.healthy_fencings.append(f"switched off at {time.strftime('%T')}")
             self.cut_power()
+
+    def _switch_on(self) -> None:
+        with self._lock:
+            if not self.has_power:
+                self._timeline.progress(f"  the BMC of {self.name} switches it on")
+                self.power_ons.append(time.strftime("%T"))
+                self.power_on()

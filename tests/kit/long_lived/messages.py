@@ -10,6 +10,7 @@ from kit.long_lived.site import NoAnswer, Site
 
 # The most messages that an event may cause, its repair included. Other events have no limit.
 MOST = {"host_loses_power": 3, "host_freezes": 3, "host_and_bmc_lose_power": 3,
+        "power_cords_are_pulled": 3, "management_cable_is_pulled": 3,
         "rack_loses_power": 5, "site_loses_power": 5, "instance_crashes": 2,
         "many_instances_crash": 5, "owners_work": 0, "host_is_reinstalled": 0,
         "host_is_replaced": 0}

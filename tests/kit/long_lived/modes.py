@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The three ways in which the manual has a site detect and fence its hosts."""
+"""The ways in which the manual has a site detect and fence its hosts."""
 import enum
 
 
 class Mode(enum.Enum):
     """The values are the names on the command line."""
+    RECOMMENDED = "recommended"  # as NO_CLUSTER, with defaults = 0.7 and Ceph
     COROSYNC = "corosync"  # Corosync detects, and the engine fences
-    PACEMAKER = "pacemaker"  # the role's default: Pacemaker fences, and the engine has no devices
+    PACEMAKER = "pacemaker"  # Pacemaker fences, and the engine has no devices
     NO_CLUSTER = "no-cluster"  # the engine finds silent hosts, and fences them
 
 
 ALL_MODES = tuple(Mode)
-ENGINE_FENCES = (Mode.COROSYNC, Mode.NO_CLUSTER)
+ENGINE_FENCES = (Mode.RECOMMENDED, Mode.COROSYNC, Mode.NO_CLUSTER)
+WITHOUT_CLUSTER = (Mode.RECOMMENDED, Mode.NO_CLUSTER)
+WITH_CEPH = (Mode.RECOMMENDED,)
+WITHOUT_CEPH = (Mode.COROSYNC, Mode.PACEMAKER, Mode.NO_CLUSTER)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The configuration files, as docs/install/openstack.md and the role write them for each mode.
+"""The configuration files, as the guides and the role write them for each mode.
 
 Only startup_grace is shorter than its default, and the APIs reach the engines without RabbitMQ.
 Do not shorten another wait to save time: the site is there to try the defaults together.
@@ -11,10 +11,16 @@ from kit.long_lived.cloud import MONITOR_ACCOUNT, Cloud
 from kit.long_lived.machine import UPLINK, ComputeHost, Machine
 from kit.long_lived.modes import ENGINE_FENCES, Mode
 from kit.servers import bmc
+from kit.storage.ceph import USER, VOLUME_POOL
 
+DEFAULTS = "0.7"
 STARTUP_GRACE_S = 120
 ENGINE_METRICS_PORT = 9542
 Options = dict[str, dict[str, typing.Any]]
+
+
+def _merge(first: Options, second: Options) -> Options:
+    return {group: first.get(group, {}) | second.get(group, {}) for group in first | second}
 
 
 def _login(cloud: Cloud, user: str, project: str) -> dict[str, str]:
@@ -26,36 +32,44 @@ def _login(cloud: Cloud, user: str, project: str) -> dict[str, str]:
 def control(mode: Mode, machine: Machine, cloud: Cloud, database_url: str) -> Options:
     """masakari.conf"""
     site_dir = machine.dir.parent
-    return {
+    common: Options = {
         "DEFAULT": {"masakari_api_listen": machine.address, "transport_url": "local://",
-                    "history_retention": 90, "state_path": machine.disk / "state",
-                    **cloud.options()},
+                    "state_path": machine.disk / "state", **cloud.options()},
         "database": {"connection": database_url},
         "keystone_authtoken": {**_login(cloud, "masakari", "service"),
                                "www_authenticate_uri": f"{cloud.url}/v3"},
         "fencing": {"devices_file": site_dir / "fencing.conf"} if mode in ENGINE_FENCES else {},
-        "host_failure": {"shared_instance_disks": True, "startup_grace": STARTUP_GRACE_S,
-                         "fence_silent_hosts": mode is Mode.NO_CLUSTER},
-        "alerts": {"program": site_dir / "alert", "incidents": True},
+        "host_failure": {"startup_grace": STARTUP_GRACE_S},
+        "alerts": {"program": site_dir / "alert"},
         "metrics": {"listen_address": machine.address, "engine_port": ENGINE_METRICS_PORT},
     }
+    if mode is Mode.RECOMMENDED:
+        return _merge(common, {
+            "DEFAULT": {"defaults": DEFAULTS}, "host_failure": {"shared_instance_disks": False},
+            "fencing": {"accept_blocklist": True, "agents_dir": site_dir / "agents"}})
+    return _merge(common, {
+        "DEFAULT": {"history_retention": 90}, "alerts": {"incidents": True},
+        "host_failure": {"shared_instance_disks": True,
+                         "fence_silent_hosts": mode is Mode.NO_CLUSTER}})
 
 
 def monitors(mode: Mode, machine: ComputeHost, cloud: Cloud) -> Options:
     """masakarimonitors.conf"""
-    host: dict[Mode, dict[str, object]] = {
-        Mode.COROSYNC: {"disable_ipmi_check": True, "startup_grace": STARTUP_GRACE_S},
-        Mode.PACEMAKER: {"pacemaker_node_type": "cluster", "startup_grace": STARTUP_GRACE_S},
+    grace = {"startup_grace": STARTUP_GRACE_S}
+    own: dict[Mode, Options] = {
+        Mode.RECOMMENDED: {"DEFAULT": {"defaults": DEFAULTS},
+                           "storage": {"probes": f"rbd:{VOLUME_POOL}", "ceph_user": USER}},
+        Mode.COROSYNC: {"host": {"disable_ipmi_check": True, **grace}},
+        Mode.PACEMAKER: {"host": {"pacemaker_node_type": "cluster", **grace}},
         Mode.NO_CLUSTER: {},
     }
-    return {
+    return _merge({
         "DEFAULT": {"hostname": machine.name, "state_path": machine.disk / "state"},
         "api": {**_login(cloud, MONITOR_ACCOUNT, MONITOR_ACCOUNT), "region": "RegionOne",
                 "api_interface": "internal"},
         "libvirt": {"connection_uri": machine.hypervisor.uri},
         "uplink": {"interfaces": UPLINK},  # the modelled instances have no ports to begin at
-        "host": host[mode],
-    }
+    }, own[mode])
 
 
 def devices(shift: int, are_slow: bool) -> Options:

@@ -42,6 +42,8 @@ class Runbook:
                 machine.connect_bmc(True)
             if not machine.is_connected:
                 machine.connect(True)
+            if not machine.reaches_storage:
+                machine.connect_storage(True)
         self.start(*self._site.hosts)
         for machine in self._site.hosts:
             if self._site.shown(machine)["state"] != "in_service":
@@ -96,15 +98,17 @@ class Runbook:
                          lambda: self._site.shown(victim)["state"] == "in_service")
         self._site.manage(f"recovery release {failed.name}")
 
+        def is_evacuated() -> bool:
+            return self._site.shown(failed)["state"] in ("down", "returning")
+
         def is_unverified() -> bool:
             return "is not verified" in (self._site.shown(failed)["reason"] or "")
 
         self._judge.wait(f"the engine to try the corrected device of {failed.name}",
-                         lambda: self._site.shown(failed)["state"] == "down" or is_unverified())
+                         lambda: is_evacuated() or is_unverified())
         if is_unverified():
             self.confirm_off(failed)
-        self._judge.wait(f"{failed.name} to be down",
-                         lambda: self._site.shown(failed)["state"] == "down")
+        self._judge.wait(f"{failed.name} to be evacuated", is_evacuated)
 
     @contextlib.contextmanager
     def paused(self) -> typing.Iterator[None]:

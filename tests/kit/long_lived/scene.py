@@ -10,6 +10,9 @@ from kit.long_lived.machine import ComputeHost
 from kit.long_lived.modes import ALL_MODES, Mode
 from kit.long_lived.runbook import Runbook
 from kit.long_lived.site import RACKS, Site
+from kit.long_lived.storage import Storage
+
+CHECK_IN_S = 20  # by then the instance monitor has listed the instances that were just created
 
 
 @dataclasses.dataclass
@@ -20,6 +23,12 @@ class Scene:
     judge: Judge
     runbook: Runbook
     dice: random.Random
+
+    @property
+    def storage(self) -> Storage:
+        """Ceph, for the events of the mode that has it."""
+        assert self.site.storage
+        return self.site.storage
 
     def working_hosts(self) -> list[ComputeHost]:
         """The hosts that run and are in service."""
@@ -50,6 +59,10 @@ class Scene:
         """Waits until a host is shown in one of these states."""
         self.judge.wait(f"{machine.name} to be shown as {' or '.join(states)}",
                         lambda: self.site.shown(machine)["state"] in states)
+
+    def wait_until_evacuated(self, machine: ComputeHost) -> None:
+        """A host that auto_power_on starts is `down` only for seconds."""
+        self.wait_for_state(machine, "down", "returning")
 
 
 Play = typing.Callable[[Scene], None]

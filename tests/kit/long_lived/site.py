@@ -18,9 +18,12 @@ from kit.long_lived import network, options
 from kit.long_lived.balancer import API_PORT, Balancer
 from kit.long_lived.cloud import Cloud
 from kit.long_lived.cluster import WITHOUT_PACEMAKER, Corosync, Pacemaker
+from kit.long_lived.hypervisor import Disk
 from kit.long_lived.machine import ComputeHost, Machine
-from kit.long_lived.modes import Mode
+from kit.long_lived.modes import WITH_CEPH, Mode
+from kit.long_lived.storage import Storage
 from kit.long_lived.timeline import Timeline
+from kit.servers import bmc
 from kit.servers.mariadb import MariaDb
 from kit.services import program, write_config
 
@@ -54,7 +57,10 @@ class Site:
         self.waiting: Waiting | None = None
         self.controls = [Machine(f"ctl{n}", 100 + n, network.CORE_SWITCH, directory, timeline)
                          for n in (1, 2)]
-        self.cloud = Cloud(directory / "share", self.controls)
+        self.storage = Storage(directory / "ceph") if mode in WITH_CEPH else None
+        self.cloud = Cloud(directory / "share", self.controls,
+                           Disk.RBD_VOLUME if self.storage else Disk.SHARED_FILE,
+                           needs_marks=mode is not Mode.RECOMMENDED)
         self.database = MariaDb(directory / "database", options=[
             f"--bind-address={network.CORE}", "--innodb-use-native-aio=0"])
         kind = {Mode.COROSYNC: Corosync, Mode.PACEMAKER: Pacemaker}.get(mode)
@@ -67,11 +73,15 @@ class Site:
         network.build(RACKS)
         (self.dir / "share").mkdir()
         subprocess.run(["mount", "-t", "tmpfs", "share", self.dir / "share"], check=True)
+        if self.storage:
+            self.storage.start()
         self.cloud.start()
         self.cloud.listen(API_PORT, Balancer(self.controls).serve)
         self._install_controls(self._install_database())
         self.deploy([self.add_host(rack) for rack in RACKS for _ in range(HOSTS_PER_RACK)])
-        for machine in self.hosts * INSTANCES_PER_HOST:
+        for machine in self.hosts:
+            self.cloud.create(machine, disk=Disk.RBD_IMAGE if self.storage else None)
+        for machine in self.hosts * (INSTANCES_PER_HOST - 1):
             self.cloud.create(machine)
         self.manage("segment add compute")
         self.manage("segment follow compute --all-hosts")
@@ -91,8 +101,13 @@ class Site:
         alert = self.dir / "alert"
         alert.write_text(f'#!/bin/sh\nprintf "%s\\n" "$(cat)" >>{self.dir}/alerts\n', "utf-8")
         alert.chmod(0o755)
+        (self.dir / "agents").mkdir()
+        for agent in (pathlib.Path("/usr/sbin", bmc.AGENT), program("fence_ceph_blocklist")):
+            (self.dir / "agents" / agent.name).symlink_to(agent)
         self.write_devices()
         for machine in self.controls:
+            if self.storage:
+                self.storage.install(machine)
             write_config(machine.dir / "masakari.conf",
                          options.control(self.mode, machine, self.cloud, database_url))
             machine.boot_script += WITHOUT_PACEMAKER
@@ -103,7 +118,8 @@ class Site:
 
     def write_devices(self, shift: int = 0, are_slow: bool = False) -> None:
         """Replaces fencing.conf on all control hosts."""
-        new = write_config(self.dir / "fencing.new", options.devices(shift, are_slow))
+        ceph = {"cmp* ceph": self.storage.device()} if self.storage else {}
+        new = write_config(self.dir / "fencing.new", options.devices(shift, are_slow) | ceph)
         new.chmod(0o600)
         new.replace(self.dir / "fencing.conf")
 
@@ -115,6 +131,8 @@ class Site:
             machine.boot_script += WITHOUT_PACEMAKER
         if self.cluster:
             self.cluster.install(machine)
+        if self.storage:
+            self.storage.install(machine)
         self.cloud.add_compute(machine)
         self.hosts.append(machine)
         return machine
@@ -150,6 +168,8 @@ class Site:
             time.sleep(1)
             for machine in [*self.controls, *self.hosts]:
                 machine.tick()
+            if self.storage:
+                self.storage.follow_blocklist(self.hosts)
 
     # -- the operator's doors
 

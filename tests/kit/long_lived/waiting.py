@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """An instance that waits for ever, so that each event happens while an incident is open."""
 from kit.long_lived.cloud import HOST_MIB
-from kit.long_lived.scene import Scene
+from kit.long_lived.scene import CHECK_IN_S, Scene
 from kit.long_lived.site import RACKS, Waiting
-
-CHECK_IN_S = 20  # until the monitor has listed the instance
 
 
 def leave_instance_waiting(scene: Scene) -> None:

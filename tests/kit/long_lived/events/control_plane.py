@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The services fail on which masakari-c depends."""
-from kit.long_lived.modes import Mode
+from kit.long_lived.modes import WITHOUT_CLUSTER
 from kit.long_lived.scene import Scene, event
 
 
@@ -15,18 +15,18 @@ def control_host_dies(scene: Scene) -> None:
     """An API, an engine and a nova-conductor die during an evacuation."""
     machine = scene.host()
     machine.cut_power()
-    scene.wait_for_state(machine, "evacuating", "down")
+    scene.wait_for_state(machine, "evacuating", "down", "returning")
     kill_control_host(scene)
 
 
-@event(hosts=1, modes=(Mode.NO_CLUSTER,))
+@event(hosts=1, modes=WITHOUT_CLUSTER)
 def host_freezes_with_conductor(scene: Scene) -> None:
     """A host freezes just when a control host with a nova-conductor dies."""
     kill_control_host(scene)
     scene.host().freeze()
 
 
-@event(hosts=1, modes=(Mode.NO_CLUSTER,))
+@event(hosts=1, modes=WITHOUT_CLUSTER)
 def host_freezes_without_nova_api(scene: Scene) -> None:
     """A host freezes at the start of two minutes without nova-api."""
     scene.cloud.outages = {"nova-api"}
@@ -54,7 +54,7 @@ def rabbitmq_is_down(scene: Scene) -> None:
                      lambda: all(map(scene.cloud.hears, scene.working_hosts())))
 
 
-@event(hosts=1, modes=(Mode.NO_CLUSTER,))
+@event(hosts=1, modes=WITHOUT_CLUSTER)
 def host_freezes_without_rabbitmq(scene: Scene) -> None:
     """A host freezes two minutes into an outage of RabbitMQ, which lasts another minute."""
     machine = scene.host()

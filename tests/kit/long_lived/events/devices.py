@@ -2,10 +2,11 @@
 """BMCs fail, are slow or busy, or are mixed up."""
 import time
 
+from kit.long_lived.events.ceph import wait_for_blocklist
 from kit.long_lived.judge import Fault
 from kit.long_lived.machine import ComputeHost
 from kit.long_lived.messages import Messages
-from kit.long_lived.modes import ENGINE_FENCES
+from kit.long_lived.modes import ENGINE_FENCES, WITHOUT_CEPH
 from kit.long_lived.scene import Scene, event
 
 RESPONSE_S = 80  # until the operator is there; by then each mode has tried to fence
@@ -22,7 +23,7 @@ def wait_for_operator(scene: Scene, *hosts: ComputeHost) -> None:
         scene.judge.wait_for_call(machine)
 
 
-@event(hosts=1)
+@event(hosts=1, modes=WITHOUT_CEPH)
 def host_and_bmc_lose_power(scene: Scene) -> None:
     """Nothing proves that a host is off, until the operator confirms it."""
     machine = scene.host()
@@ -32,7 +33,7 @@ def host_and_bmc_lose_power(scene: Scene) -> None:
     scene.runbook.answer_call(machine)
 
 
-@event(hosts=1)
+@event(hosts=1, modes=WITHOUT_CEPH)
 def host_freezes_while_bmc_is_down(scene: Scene) -> None:
     """The fencing fails until the BMC is repaired. The recovery then continues by itself."""
     machine = scene.host()
@@ -66,7 +67,7 @@ def host_freezes_behind_a_slow_bmc(scene: Scene) -> None:
     machine.freeze()
     scene.judge.wait("its BMC to refuse the confirmation", is_refused)
     scene.site.manage("recovery resume")
-    scene.wait_for_state(machine, "down")
+    scene.wait_until_evacuated(machine)
     scene.site.write_devices()
 
 
@@ -132,7 +133,10 @@ def pattern_is_shifted(scene: Scene) -> None:
                                  and pairs[machine].name in finding["text"]
                                  for finding in scene.site.shown(machine)["findings"]))
     machine.cut_power()
-    wait_for_operator(scene, machine)
+    if scene.site.storage:
+        wait_for_blocklist(scene, machine)
+    else:
+        wait_for_operator(scene, machine)
     scene.site.write_devices()
 
 

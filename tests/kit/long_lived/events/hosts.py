@@ -9,7 +9,7 @@ from kit.long_lived.cloud import HOST_MIB
 from kit.long_lived.events.devices import wait_for_operator
 from kit.long_lived.judge import Fault
 from kit.long_lived.machine import ComputeHost
-from kit.long_lived.modes import Mode
+from kit.long_lived.modes import WITHOUT_CEPH, WITHOUT_CLUSTER
 from kit.long_lived.scene import Scene, event
 
 
@@ -44,7 +44,7 @@ def rack_loses_power(scene: Scene) -> None:
         pass
 
 
-@event(hosts=3)
+@event(hosts=3, modes=WITHOUT_CEPH)
 def rack_and_bmcs_lose_power(scene: Scene) -> None:
     """Nothing proves that the hosts of a rack are off, until the operator confirms it."""
     hosts = scene.rack()
@@ -56,7 +56,7 @@ def rack_and_bmcs_lose_power(scene: Scene) -> None:
             scene.runbook.confirm_off(machine)
 
 
-@event(hosts=3, modes=(Mode.NO_CLUSTER,), needs_green=True)
+@event(hosts=3, modes=WITHOUT_CLUSTER, needs_green=True)
 def whole_segment_loses_power(scene: Scene) -> None:
     """A rack becomes a segment of its own. It then goes off, so that no host of it is left."""
     hosts = scene.rack()
@@ -78,7 +78,7 @@ def whole_segment_loses_power(scene: Scene) -> None:
     scene.judge.after_repair()
 
 
-@event(hosts=1, modes=(Mode.NO_CLUSTER,))
+@event(hosts=1, modes=WITHOUT_CLUSTER)
 def host_hangs_in_reboot(scene: Scene) -> None:
     """A host is rebooted with its instances, and hangs in its firmware."""
     machine = scene.host()

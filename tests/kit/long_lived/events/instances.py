@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What happens to single instances."""
-from kit.long_lived.modes import Mode
+from kit.long_lived.modes import ENGINE_FENCES
 from kit.long_lived.scene import Scene, event
 
 # A host that froze sooner after a fencing would rightly put a BMC without a UUID under suspicion.
@@ -36,7 +36,7 @@ def many_instances_crash(scene: Scene) -> None:
         scene.cloud.delete(instance)
 
 
-@event(hosts=3, modes=(Mode.COROSYNC, Mode.NO_CLUSTER), needs_green=True)
+@event(hosts=3, modes=ENGINE_FENCES, needs_green=True)
 def guest_freezes_its_hosts(scene: Scene) -> None:
     """A guest freezes each host on which it starts, until the operator has removed the cause."""
     site, cloud = scene.site, scene.cloud
@@ -51,7 +51,7 @@ def guest_freezes_its_hosts(scene: Scene) -> None:
         scene.judge.let_pass(GUEST_BOOT_S)
         machine = next(one for one in site.hosts if cloud.hosts_of(guest) == [one.name])
         machine.freeze()
-        scene.wait_for_state(machine, "down")
+        scene.wait_until_evacuated(machine)
     scene.judge.wait("the guest, and what has travelled with it, to wait for the operator",
                      lambda: guest in waiting() and cloud.down() == waiting())
     scene.judge.check_views()

@@ -4,10 +4,8 @@ import shutil
 
 from kit.long_lived.cloud import STOP_NOTICED_S
 from kit.long_lived.machine import ComputeHost
-from kit.long_lived.modes import Mode
-from kit.long_lived.scene import Scene, event
-
-CHECK_IN_S = 20  # by then the instance monitor has listed the instances that were just created
+from kit.long_lived.modes import WITHOUT_CLUSTER
+from kit.long_lived.scene import CHECK_IN_S, Scene, event
 
 
 def lose_monitor_state(machine: ComputeHost) -> None:
@@ -16,7 +14,7 @@ def lose_monitor_state(machine: ComputeHost) -> None:
     (machine.disk / "state").mkdir()
 
 
-@event(hosts=1, modes=(Mode.NO_CLUSTER,))
+@event(hosts=1, modes=WITHOUT_CLUSTER)
 def host_resets_and_loses_state(scene: Scene) -> None:
     """A host is back from a reset before it is missed, and its monitor has lost its state."""
     machine = scene.host()
@@ -58,4 +56,4 @@ def backup_is_restored(scene: Scene) -> None:
     scene.runbook.restore(backup)
     scene.judge.after_repair()
     machine.cut_power()
-    scene.wait_for_state(machine, "down")
+    scene.wait_until_evacuated(machine)

@@ -4,7 +4,7 @@ import typing
 
 from kit.long_lived.judge import Fault
 from kit.long_lived.machine import ComputeHost
-from kit.long_lived.modes import ENGINE_FENCES, Mode
+from kit.long_lived.modes import ENGINE_FENCES, WITHOUT_CLUSTER, Mode
 from kit.long_lived.scene import Scene, event
 
 RESTART_S = 90
@@ -84,7 +84,7 @@ def roll_out(scene: Scene, set_rule: typing.Callable[[ComputeHost, bool], None])
 
 
 # Corosync reports the first host within seconds, while it is still alone, and so it is fenced.
-@event(hosts=4, modes=(Mode.NO_CLUSTER,))
+@event(hosts=4, modes=WITHOUT_CLUSTER)
 def firewall_rule_cuts_hosts_off(scene: Scene) -> None:
     """A rule that drops all management traffic reaches four hosts 40 s apart."""
     roll_out(scene, lambda machine, is_set: machine.connect(not is_set))
@@ -99,12 +99,14 @@ def firewall_rule_blocks_corosync(scene: Scene) -> None:
 
 @event(hosts=1)
 def cable_breaks(scene: Scene) -> None:
-    """One host loses its network until the repair."""
+    """One host loses all its networks until the repair."""
     machine = scene.host()
-    # docs/install/openstack-ansible-clusters.md: in each mode, a host that is cut off alone is fenced.
+    # docs/install/choosing.md: in each mode, a host that is cut off alone is fenced.
     with scene.judge.admitting([machine]):
         machine.connect(False)
-        scene.wait_for_state(machine, "down")
+        if machine.has_storage_port:
+            machine.connect_storage(False)
+        scene.wait_until_evacuated(machine)
 
 
 @event(hosts=1, needs_green=True)
@@ -137,6 +139,6 @@ def running_host_is_confirmed_off(scene: Scene) -> None:
         done = scene.site.manage(f"host confirm-off {machine.name} --yes", check=False)
         if done.returncode == 0:
             raise Fault(f"confirm-off was accepted for {machine.name}, whose BMC says \"on\"")
-        if "has power" not in done.stderr:
-            raise Fault(f"confirm-off was refused for another reason than the BMC: {done.stderr}")
+        if ("is isolated" if scene.site.storage else "has power") not in done.stderr:
+            raise Fault(f"confirm-off was refused for another reason: {done.stderr}")
         machine.connect(True)
