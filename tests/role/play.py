@@ -12,14 +12,17 @@ HERE = ROOT / "tests/role"
 BOOKWORM, TRIXIE = ["Debian", "Debian", "12"], ["Debian", "Debian", "13"]
 BMC = {"agent": "fence_idrac", "ip": "10.0.0.1", "lanplus": True, "pcmk_delay_max": 5}
 TOOLS = {"ssh": "exit 255", "systemctl": 'cat "$(dirname "$0")/units"'}
+UNSET = object()
 
 
 class Play:
-    """A run of checks.yml for infra1, cmp1 and cmp2. `cmp2`: its host variables."""
+    """A run of checks.yml for infra1, cmp1 and cmp2. `cmp2`: its host variables. `units`: what
+    systemctl prints. `groups`: more of the inventory. `tree`: the sources that have the role."""
 
-    def __init__(self, directory, cmp2=None, units="inactive\n\n", arguments=(), **variables):
+    def __init__(self, directory, cmp2=None, units="inactive\n\n", arguments=(), groups=None,
+                 tree=ROOT, **variables):
         self.directory = directory
-        (directory / "bin").mkdir()
+        (directory / "bin").mkdir(parents=True)
         (directory / "bin/units").write_text(units, encoding="ascii")
         for name, script in TOOLS.items():
             (directory / "bin" / name).write_text(f"#!/bin/sh\n{script}\n", encoding="ascii")
@@ -30,26 +33,31 @@ class Play:
             "masakari_api": control, "masakari_engine": control, "haproxy": control,
             "masakari_monitor": {"hosts": {
                 "cmp1": {"masakari_fence_device": BMC},
-                "cmp2": {"masakari_fence_device": BMC} if cmp2 is None else cmp2}}}),
-            encoding="ascii")
+                "cmp2": {"masakari_fence_device": BMC} if cmp2 is None else cmp2}},
+            **(groups or {})}), encoding="ascii")
         extra = {"ansible_python_interpreter": "/usr/bin/python3", "system": BOOKWORM,
                  "ansible_ssh_executable": f"{directory}/bin/ssh", "directory": str(directory),
-                 "templates": f"{ROOT}/deploy/os_masakari/templates",
+                 "templates": f"{tree}/deploy/os_masakari/templates",
                  "masakari_c_artifact_url": "unused", "masakari_c_artifact_checksum": "sha256:0",
                  "masakari_cluster_mode": "engine", **variables}
+        extra = {name: value for name, value in extra.items() if value is not UNSET}
         done = subprocess.run(
             [BRANCH.ansible_playbook(), "-i", directory / "hosts.json", "-e", json.dumps(extra),
              *arguments, HERE / "checks.yml"], capture_output=True, text=True, input="",
             timeout=600, check=False,
-            env={**os.environ, "ANSIBLE_ROLES_PATH": f"{ROOT}/deploy", "HOME": str(directory),
+            env={**os.environ, "ANSIBLE_ROLES_PATH": f"{tree}/deploy", "HOME": str(directory),
                  "ANSIBLE_REMOTE_TMP": f"{directory}/tmp", "ANSIBLE_PIPELINING": "true",
                  "LC_ALL": "C.UTF-8", "PYTHONDONTWRITEBYTECODE": "1"})
         self.status, self.text = done.returncode, done.stdout + done.stderr
 
+    def results(self, host):
+        """All that checks.yml has rendered for a host."""
+        assert self.status == 0, self.text
+        return json.loads((self.directory / f"{host}.json").read_text(encoding="utf-8"))
+
     def result(self, host, name):
         """A list, or the sections of a file."""
-        assert self.status == 0, self.text
-        value = json.loads((self.directory / f"{host}.json").read_text(encoding="utf-8"))[name]
+        value = self.results(host)[name]
         if isinstance(value, list):
             return sorted(value)
         parser = configparser.RawConfigParser(default_section="none")

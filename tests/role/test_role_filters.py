@@ -140,3 +140,18 @@ def test_the_segment_for_all_hosts_follows_last():
     segments = [{"name": "rest", "all_hosts": "yes"}, {"name": "fixed", "hosts": ["cmp1"]},
                 {"name": "gpu", "aggregate": "gpu"}, {"name": "east", "zone": "east"}]
     assert [one["name"] for one in FILTERS["followers"](segments)] == ["gpu", "east", "rest"]
+
+
+@pytest.mark.parametrize("findings, mute, expected", [
+    ([finding(), {"level": "OK"}, finding(name="device_unreachable", host="repaired")], [], []),
+    ([finding(lapse="no_fencing", host="a", acknowledged={"user": "alice"})], [], ["a: why"]),
+    ([finding(name="device_unreachable", lapse=None, host="a")], [], ["a: why"]),
+    ([finding(name="device_unreachable", lapse=None, acknowledged={"user": "alice"})], [], []),
+    ([], ["a", "repaired"], [f"a: {PROTECTION['MUTE']}"]),
+])
+def test_only_the_fencing_of_hosts_in_service_fails_a_run(findings, mute, expected):
+    hosts = {"hosts": [{"name": name, "segment": "one", "state": state}
+                       for name, state in (("a", "in_service"), ("repaired", "maintenance"))]}
+    assert PROTECTION["unfenced"](
+        {"stdout": json.dumps(hosts)}, {"stdout": json.dumps(findings)}, mute) == [
+            f"FENCING DOES NOT WORK: {line}." for line in expected]

@@ -4,6 +4,12 @@
 # Every variable that a deployer may set, with its meaning and unit. The role's documentation and the manual of masakari-c are
 # generated from this file, so this is the only place to describe a variable. One without a default stands in a comment.
 
+## The recommended set-up
+
+# The release whose recommended defaults apply: "0.7". Both configuration files get the line `defaults`, and some variables below get
+# other defaults, as their descriptions say. A variable that you set keeps its value. Empty: the original defaults.
+masakari_defaults: ""
+
 ## Secrets
 
 # The password of the service user in Keystone. It belongs into user_secrets.yml, as the next two do.
@@ -15,6 +21,9 @@
 # The password of the monitors' user in Keystone, the only one of these that compute hosts get. Unset: the role generates one, and keeps
 # it in Keystone as a credential of the service user.
 # masakari_monitor_service_password:
+# The key of the Ceph user client.fence. With it the compute hosts write a storage heartbeat, and the engines read that, and can put a
+# host on Ceph's blocklist unless it runs Ceph itself. The engines' hosts get librados2, and the monitors of a compute host's ceph.conf.
+masakari_ceph_fencing_key: ""
 
 ## Installation
 
@@ -127,8 +136,8 @@ masakari_api_service_port: 15868
 # console share one limit of sign-ins. Set it to true for a load balancer of your own that appends to this header, as HAProxy does.
 masakari_api_behind_proxy: "{{ groups['haproxy'] | default([]) | length > 0 }}"
 # The networks whose clients may load the console and sign in through it, such as [172.29.236.0/22]. Empty: all, also on the public
-# address. It needs masakari_api_behind_proxy.
-masakari_console_networks: []
+# address. It needs masakari_api_behind_proxy. With masakari_defaults it is the management network.
+masakari_console_networks: "{{ [container_cidr | default(management_address) | default('127.0.0.1')] if _masakari_has_defaults else [] }}"
 
 ## Overrides of files
 
@@ -178,25 +187,29 @@ masakari_monitors_process_overrides: []
 ## Network
 
 # The bonds, NICs or bridges that carry the traffic of a compute host's instances, such as [bond1]. By default the instance monitor finds them,
-# once the host has had an instance. Name them for routed networks and SR-IOV.
-masakari_uplinks: []
+# once the host has had an instance. Name them for routed networks and SR-IOV. With masakari_defaults they are the interfaces of Neutron's
+# networks in provider_networks or neutron_provider_networks, if the host has all of them.
+masakari_uplinks: "{{ _masakari_neutron_uplinks if _masakari_has_defaults else [] }}"
 
 ## Storage
 
 # Storages that each compute host probes even while no instance uses them, such as [rbd:vms, dir:/var/lib/nova/instances].
-# A directory has to be a mount point, or on a shared file system.
-masakari_storage_probes: []
+# A directory has to be a mount point, or on a shared file system. With masakari_defaults or masakari_ceph_fencing_key they are
+# Nova's pool, the pools in cinder_backends that have Nova's Ceph user and ceph.conf, and the mounts in nova_nfs_client.
+masakari_storage_probes: "{{ _masakari_nova_storages if _masakari_is_surveyed else [] }}"
 # The Ceph user, without "client.", for the pools in that list.
-masakari_storage_ceph_user: "{{ nova_ceph_client | default('cinder') }}"
+masakari_storage_ceph_user: "{{ nova_ceph_client | default(cinder_ceph_client if _masakari_is_surveyed and cinder_ceph_client is defined else 'cinder') }}"
 # Whether each compute host writes a heartbeat into Ceph, by which the engine tells an isolated host from a dead one. The engine needs a
-# reader in masakari_engine_fence_devices; see docs/install/ceph.md.
-masakari_storage_heartbeat: false
-# More groups of the instance monitor, such as the one that may read the keyring of that Ceph user. They must exist.
-masakari_storage_groups: []
+# reader, which masakari_ceph_fencing_key sets up. It is true with that key, and with masakari_defaults.
+masakari_storage_heartbeat: "{{ _masakari_is_surveyed }}"
+# More groups of the instance monitor, such as the one that may read the keyring of that Ceph user. They must exist. With
+# masakari_defaults or masakari_ceph_fencing_key it is the group of that keyring.
+masakari_storage_groups: "{{ [_masakari_keyrings[masakari_storage_ceph_user] | default('')] | select | list }}"
 # Whether the instance monitor may read the block devices of its host, as it must to probe iSCSI or Fibre Channel volumes.
 masakari_storage_read_devices: false
-# Whether the disks that Nova makes from images are shared, in Ceph or in a shared instance directory.
-masakari_shared_instance_disks: false
+# Whether the disks that Nova makes from images are shared, in Ceph or in a shared instance directory. With masakari_defaults it
+# is true if all compute hosts have the same nova_libvirt_images_rbd_pool, or the same export in nova_nfs_client for that directory.
+masakari_shared_instance_disks: "{{ _masakari_has_defaults and _masakari_nova_shares_disks }}"
 # Whether you have given the service user the keys of encrypted volumes in Barbican's policy, which lets it read the secrets of
 # all projects. This only tells the forecast, and grants nothing; see docs/install/encrypted-volumes.md.
 masakari_volume_key_access_granted: false
@@ -213,8 +226,12 @@ masakari_engine_fence_devices: {}
 # `engine` in masakari_cluster_mode or masakari_cluster_fencing those of the distribution's agents.
 # The role adds the tools that the agents run, such as ipmitool.
 masakari_engine_fence_packages: "{{ _masakari_engine_fences | ternary(_masakari_engine_agent_packages, []) }}"
-# Whether Ceph's blocklist counts as proof when no power device fences a host. Its old guests can still use the network.
-masakari_accept_blocklist: false
+# Whether Ceph's blocklist counts as proof when no power device fences a host. Its old guests can still use the network. It is true
+# with masakari_ceph_fencing_key, unless all compute hosts run Ceph themselves.
+masakari_accept_blocklist: "{{ _masakari_has_ceph_key and not _masakari_all_run_ceph }}"
+# The addresses that Ceph blocks to fence this host, a variable of each host in the inventory. Empty: its addresses in the inventory,
+# and those from which it reaches the monitors in its ceph.conf.
+masakari_ceph_addresses: []
 
 ## Database
 
@@ -248,7 +265,8 @@ masakari_db_pool_timeout: "{{ openstack_db_pool_timeout | default('30') }}"
 # The age at which a connection is replaced, in seconds.
 masakari_db_connection_recycle_time: "{{ openstack_db_connection_recycle_time | default('600') }}"
 # The days after which the engines delete finished notifications with their events and moves, such as 90. 0 keeps them for ever.
-masakari_history_retention: 0
+# With masakari_defaults it is 400.
+masakari_history_retention: "{{ 400 if _masakari_has_defaults else 0 }}"
 
 ## Keystone
 
@@ -451,15 +469,16 @@ masakari_pki_install_certificates:
 # `remote` (each is a pacemaker_remote node of the cluster of masakari_cluster_group), `external` (a cluster that you keep yourself),
 # `engine` (no cluster, no host monitor and no limit of hosts: the engines notice that a host is silent, and use its
 # masakari_fence_device, which each host then needs) or `none` (there is no host monitor, and the role gives the engines only
-# masakari_engine_fence_devices).
-masakari_cluster_mode: cluster
+# masakari_engine_fence_devices). The default is `cluster`. With masakari_defaults it is `engine`, unless this role has configured a
+# cluster on the compute hosts; any other cluster there stops the role until you set the mode.
+masakari_cluster_mode: "{{ _masakari_found_mode if _masakari_has_defaults else 'cluster' }}"
 # Who powers off a host that the cluster has lost: `pacemaker`, which does so at once, also to healthy hosts whose switch restarts;
 # or `engine`, which waits when several hosts are lost together. `engine` is for masakari_cluster_mode `cluster`. Each compute host
 # then needs a fence device that the control hosts can reach, and none may have masakari_watchdog.
 masakari_cluster_fencing: pacemaker
 # Whether the engines fence a host that has power, but whose heartbeats in Nova and whose monitors have both stopped. If false, they
 # recover a host that no monitor reports only when their device says that it is off.
-masakari_fence_silent_hosts: "{{ masakari_cluster_mode == 'engine' }}"
+masakari_fence_silent_hosts: "{{ _masakari_has_defaults or masakari_cluster_mode == 'engine' }}"
 # The inventory group of the full members of the cluster.
 masakari_cluster_group: "{{ (masakari_cluster_mode == 'remote') | ternary('masakari_engine', 'masakari_monitor') }}"
 # With more hosts than this in masakari_cluster_group, the role refuses mode `cluster` before it changes anything.
@@ -518,7 +537,8 @@ masakari_alerts_program: ""
 # and `webhook` takes url, format, authorization, ca_file and proxy. Your own program finds them in the section [alert].
 masakari_alerts_settings: {}
 # Whether it gets a few messages for each incident, in place of one for each recovery and each finding that the incident explains.
-masakari_alerts_incidents: false
+# It is true with masakari_defaults.
+masakari_alerts_incidents: "{{ _masakari_has_defaults }}"
 # The URL of the console, for the links in the messages. Empty: that of the internal endpoint.
 masakari_alerts_console_url: ""
 # The seconds after which a run of that program is killed, to be repeated later.
@@ -543,6 +563,12 @@ masakari_metrics_ports:
 masakari_verify: true
 # Whether a run fails if a compute host is not protected at its end. If false, the run only names such hosts, with the reasons.
 masakari_require_protection: false
+# Whether a run fails if a host in service cannot be fenced at its end, or has a fence device that does not work. It is true with
+# masakari_defaults, unless masakari_verify is false or masakari_evacuate_without_fencing is true.
+masakari_require_fencing: "{{ _masakari_has_defaults and masakari_verify | bool and not masakari_evacuate_without_fencing | bool }}"
+# Whether a run fails if nobody would be told of a failure: the engines have neither an alert program nor metrics, or a test message
+# fails. Each engine sends one when the program or its settings have changed. It is true with masakari_defaults, unless masakari_verify is false.
+masakari_require_alerts: "{{ _masakari_has_defaults and masakari_verify | bool }}"
 # A server that each run starts, has Masakari bring back, and deletes: {image: NAME, flavor: NAME, network: NAME}, where
 # network may be left out. Empty: none.
 masakari_canary: {}

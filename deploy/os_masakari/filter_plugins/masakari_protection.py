@@ -13,6 +13,11 @@ SETTLING = {"no_engine", "no_api", "no_check_ins", "no_quorum", "host_unwatched"
             "monitor_misnamed", "monitor_missing"}
 # These leave a host unprotected although they have no lapse.
 WITHOUT_LAPSE = {"segment_disabled"}
+# A host with one of these may still count as protected, by another fencing level or against some
+# faults. But a device that does not work after a deployment is most likely set up wrongly.
+FENCING_FAULTS = {"host_not_fenceable", "fence_file_invalid", "freeze_unrecovered",
+                  "device_unreachable", "device_shared", "device_disagrees", "device_wrong_host",
+                  "device_wrong_system"}
 NO_SEGMENT = "it is in no segment; remedy: add it to one"
 NO_CHECK_IN = ("none of its monitors has checked in; remedy: run the playbook on the host, and"
                " masakari-instancemonitor --check there")
@@ -74,14 +79,37 @@ def is_settling(doctor: Result) -> bool:
                for one in _answer(doctor) or [])
 
 
+def _failure(*results: Result) -> str | None:
+    """Why one of the commands has not answered."""
+    return next(("masakari-status has failed: "
+                 + (one.get("stderr") or one.get("msg") or "").strip().rstrip(".")
+                 for one in results if _answer(one) is None), None)
+
+
+def unfenced(hosts: Result, doctor: Result, mute: Iterable[str] = ()) -> list[str]:
+    """A sentence for each fault in the fencing of the hosts that are in service. A host that is
+    being repaired must not fail every run."""
+    if failure := _failure(hosts, doctor):
+        return [f"No host is known to be fenceable: {failure}."]
+    faults = [one for one in _answer(doctor) if one.get("lapse") == "no_fencing"
+              or (one.get("name") in FENCING_FAULTS and not one["acknowledged"])]
+    mute_names = set(map(_short, mute))
+    found: dict[str, set[str]] = {}
+    for host in _answer(hosts)["hosts"]:
+        reasons = [_words(one, host["name"]) for one in faults if _concerns(one, host)]
+        reasons += [MUTE] if _short(host["name"]) in mute_names else []
+        for reason in reasons if host["state"] == "in_service" else []:
+            found.setdefault(reason, set()).add(host["name"])
+    return [f"FENCING DOES NOT WORK: {', '.join(sorted(names))}: {reason}."
+            for reason, names in found.items()]
+
+
 def unprotected(expected: Iterable[str], hosts: Result, doctor: Result,
                 mute: Iterable[str] = ()) -> list[str]:
     """A sentence for each reason, with the hosts that it leaves unprotected. `expected`: the hosts
     of the inventory. `mute`: those whose fence device has not answered in this run."""
-    for result in (hosts, doctor):
-        if _answer(result) is None:
-            cause = (result.get("stderr") or result.get("msg") or "").strip().rstrip(".")
-            return [f"No host is known to be protected: masakari-status has failed: {cause}."]
+    if failure := _failure(hosts, doctor):
+        return [f"No host is known to be protected: {failure}."]
     known, findings = _answer(hosts)["hosts"], _answer(doctor)
     lapses, mute_names = list(filter(_breaks_protection, findings)), set(map(_short, mute))
     in_segments = {_short(host["name"]) for host in known}
@@ -103,4 +131,4 @@ class FilterModule:
     def filters(self) -> dict[str, Callable[..., Any]]:
         """The filters by name."""
         return {"masakari_awaits_check_ins": awaits_check_ins, "masakari_is_settling": is_settling,
-                "masakari_unprotected": unprotected}
+                "masakari_unprotected": unprotected, "masakari_unfenced": unfenced}

@@ -353,6 +353,14 @@
         msg: "{{ _masakari_lacks | join('; ') }}"
       when: _masakari_lacks | length > 0
 
+- name: Check that alerts reach the operator
+  ansible.builtin.import_tasks: masakari_test_alerts.yml
+  environment: "{{ _masakari_without_proxy }}"
+  when: "'masakari-engine' in _masakari_here"
+  tags:
+    - masakari-config
+    - masakari-verify
+
 - name: Check the deployment as a whole, once its last host is done
   ansible.builtin.include_tasks:
     file: masakari_verify_all.yml
@@ -379,7 +387,7 @@
         - masakari-config
         - masakari-verify
   when:
-    - masakari_verify | bool or masakari_require_protection | bool
+    - masakari_verify | bool or masakari_require_protection | bool or masakari_require_fencing | bool or masakari_require_alerts | bool
     - inventory_hostname == ansible_play_hosts | last
     - groups['masakari_api'] | default([]) | length > 0
     - not ansible_check_mode

@@ -14,6 +14,14 @@
     fail_msg: "masakari_c_artifact_checksum is not set: set it to sha256: and the sum of the file that masakari_c_artifact_url names"
     quiet: true
 
+- name: Choose the recommended defaults
+  ansible.builtin.include_tasks:
+    file: masakari_check_defaults.yml
+    apply:
+      tags:
+        - always
+  when: _masakari_is_surveyed
+
 - name: Check the mode of the cluster
   ansible.builtin.assert:
     that: masakari_cluster_mode in ['cluster', 'remote', 'external', 'engine', 'none']
@@ -134,7 +142,7 @@
       masakari_fence_silent_hosts is true, but the engines have no fence devices. Set masakari_engine_fence_devices, or
       masakari_cluster_mode: engine.
     quiet: true
-  when: masakari_fence_silent_hosts | bool
+  when: masakari_fence_silent_hosts | bool and not _masakari_has_defaults
 
 - name: Check the alert program and the metrics
   ansible.builtin.import_tasks: masakari_check_alerts.yml
@@ -145,8 +153,9 @@
   ansible.builtin.assert:
     that: masakari_api_behind_proxy | bool
     fail_msg: >-
-      masakari_console_networks is set, but the API would see only the load balancer's address, and admit all clients or none. Let the
-      load balancer append to X-Forwarded-For, and set masakari_api_behind_proxy: true.
+      masakari_console_networks is set{{ ', as it is with masakari_defaults' if _masakari_has_defaults else '' }}, but the API
+      would see only the load balancer's address, and admit all clients or none. Let the load balancer append to X-Forwarded-For, and
+      set masakari_api_behind_proxy: true. To admit all clients, set masakari_console_networks: [].
     quiet: true
   when:
     - masakari_console_networks | length > 0
@@ -226,5 +235,5 @@
       {%-   set _ = notices.append('masakari-' ~ name ~ ' is enabled on ' ~ inventory_hostname ~ ' and will be stopped: it is not in '
               ~ 'masakari_monitors, or the host is not in nova_compute') -%}
       {%- endfor -%}
-      {{ notices }}
+      {{ notices + _masakari_unblockable | default([]) + (_masakari_untold if _masakari_is_first_play_host else []) }}
   when: _masakari_notices | length > 0

@@ -24,7 +24,14 @@
           host, or set masakari_monitor_hostname in its host variables to its name in Nova.
         quiet: true
       vars:
-        _masakari_unnamed: "{{ _masakari_compute_names | dict2items | rejectattr('value') | map(attribute='key') }}"
+        # A section of masakari_engine_fence_devices has the host's name already.
+        _masakari_unnamed: >-
+          {%- set hosts = [] -%}
+          {%- for host, name in _masakari_compute_names.items()
+                if not name and (hostvars[host].masakari_fence_device | default({}) or not _masakari_has_defaults) -%}
+          {%-   set _ = hosts.append(host) -%}
+          {%- endfor -%}
+          {{ hosts }}
 
     - name: Check that each host has a fence device
       ansible.builtin.assert:

@@ -23,6 +23,19 @@
         force: true
       when: _masakari_prefix != '/usr'
 
+    - name: Give the engine access to Ceph
+      ansible.builtin.import_tasks: masakari_ceph_access.yml
+      when: _masakari_has_ceph_key
+
+    - name: Keep the hosts' addresses for a run in which a host is down
+      ansible.builtin.copy:
+        content: "{{ _masakari_ceph_records | to_nice_json }}\n"
+        dest: "{{ masakari_etc_dir }}/ceph-hosts.json"
+        owner: root
+        group: root
+        mode: "0644"
+      when: _masakari_has_ceph_key
+
     - name: Write fencing.conf, which the engine reloads automatically
       ansible.builtin.template:
         src: fencing.conf.j2

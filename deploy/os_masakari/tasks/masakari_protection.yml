@@ -42,11 +42,27 @@
     - name: Compare that with the inventory
       ansible.builtin.set_fact:
         _masakari_unprotected: "{{ _masakari_expected | masakari_unprotected(_masakari_hosts, _masakari_links, _masakari_unfenceable) }}"
+        _masakari_unfenced: "{{ _masakari_hosts | masakari_unfenced(_masakari_links, _masakari_unfenceable) if masakari_require_fencing | bool else [] }}"
+
+- name: Name the hosts that Ceph cannot fence
+  ansible.builtin.debug:
+    msg: "{{ _masakari_notices }}"
+  vars:
+    _masakari_notices: "{{ ansible_play_hosts_all | map('extract', hostvars, '_masakari_unblockable') | map('default', []) | flatten | unique }}"
+  when: _masakari_notices | length > 0
 
 - name: Report the protection of the hosts
   ansible.builtin.debug:
     msg: "{{ _masakari_unprotected | default('All hosts are protected.', true) }}"
-  when: _masakari_unprotected | length == 0 or not masakari_require_protection | bool
+  when: not masakari_require_protection | bool if _masakari_unprotected else not _masakari_unfenced
+
+- name: Fail because a host cannot be fenced, or nobody would be told
+  ansible.builtin.fail:
+    msg: >-
+      {{ (_masakari_unfenced + _masakari_untold) | join(' ') }} The services are deployed. To accept this, set
+      {{ ((['masakari_require_fencing'] if _masakari_unfenced else []) + (['masakari_require_alerts'] if _masakari_untold else [])) | join(' and ') }}
+      to false.
+  when: (_masakari_unfenced + _masakari_untold) | length > 0
 
 - name: Fail because hosts are not protected
   ansible.builtin.fail:

@@ -7,6 +7,60 @@ _masakari_first_play_host: >-
 _masakari_is_first_play_host: "{{ inventory_hostname == _masakari_first_play_host }}"
 _masakari_engine_hosts: "{{ groups[masakari_services['masakari-engine']['group']] | default([]) }}"
 
+# As in src/config/default_sets.c.
+_masakari_default_sets: ["0.7"]
+_masakari_has_defaults: "{{ masakari_defaults | default('', true) | string | length > 0 }}"
+# Also on compute hosts, if only the group of the engines has the key.
+_masakari_has_ceph_key: >-
+  {{
+    ([masakari_ceph_fencing_key] + _masakari_engine_hosts | map('extract', hostvars, 'masakari_ceph_fencing_key') | map('default', '') | list)
+      | select | list | length > 0
+  }}
+# The playbook for plain KVM hosts has a survey of its own.
+_masakari_is_surveyed: "{{ (_masakari_has_defaults or _masakari_has_ceph_key) and _masakari_monitor_group_name is not defined }}"
+# What the module masakari_survey has found on each compute host that is up.
+_masakari_answers: "{{ hostvars['localhost']['_masakari_kept_answers'] | default({}) }}"
+_masakari_in_other_cluster: "{{ _masakari_answers.values() | selectattr('cluster', 'eq', 'other') | map(attribute='item') | list }}"
+# One host of the role's cluster is enough: the cluster play may just have added others to it.
+_masakari_found_mode: >-
+  {{
+    'cluster' if 'own' in _masakari_answers.values() | map(attribute='cluster') | list else
+    'undecided' if _masakari_in_other_cluster or (_masakari_monitor_group and not _masakari_answers) else
+    'engine'
+  }}
+_masakari_keyrings: "{{ _masakari_answers[inventory_hostname].ceph.keyrings | default({}) }}"
+_masakari_nova_storages: >-
+  {{
+    hostvars[inventory_hostname] | masakari_probes(groups['cinder_volume'] | default([]) | map('extract', hostvars),
+      masakari_storage_ceph_user, masakari_storage_ceph_user in _masakari_keyrings)
+  }}
+_masakari_nova_shares_disks: "{{ groups['nova_compute'] | default(_masakari_computes, true) | map('extract', hostvars) | masakari_shares_disks }}"
+_masakari_neutron_uplinks: "{{ hostvars[inventory_hostname] | masakari_uplinks_of(group_names, _masakari_answers[inventory_hostname].wired | default([])) }}"
+
+_masakari_ceph_dir: /etc/ceph
+_masakari_ceph_conf: "{{ _masakari_answers.values() | map(attribute='ceph.conf') | select | first | default('') }}"
+_masakari_ceph_groups: [ceph_mon, ceph_osd, ceph_mds, ceph-mon, ceph-osd, ceph-mds]
+# The content of ceph-hosts.json. The inventory has the addresses of containers in all networks, but of a compute host only that in the
+# management network, so the survey adds the others.
+_masakari_ceph_records: >-
+  {%- set earlier = _masakari_earlier_ceph_hosts.stdout | default('{}', true) | from_json -%}
+  {%- set answers = _masakari_answers -%}
+  {%- set records = {} -%}
+  {%- for host, name in _masakari_compute_names.items() -%}
+  {%-   set own = hostvars[host] -%}
+  {%-   set found = answers[host].ceph | default(earlier[host]) | default({'addresses': [], 'has_daemons': false}) -%}
+  {%-   set listed = ([own.management_address | default('')]
+          + (own.container_networks | default({})).values() | map(attribute='address', default='') | list) | select | list -%}
+  {%-   set given = [own.masakari_ceph_addresses | default([])] | flatten | select | list -%}
+  {%-   set _ = records.update({host: {
+          'name': name or answers[host].nodename | default(earlier[host].name) | default(host),
+          'addresses': given or ((found.addresses + listed) | unique | sort if found.addresses else []),
+          'has_daemons': found.has_daemons or own.group_names | intersect(_masakari_ceph_groups) | length > 0}}) -%}
+  {%- endfor -%}
+  {{ records }}
+_masakari_ceph_hosts: "{{ dict(_masakari_ceph_records.values() | map(attribute='name') | zip(_masakari_ceph_records.values())) }}"
+_masakari_all_run_ceph: "{{ _masakari_ceph_records.values() | map(attribute='has_daemons') | unique | list == [true] }}"
+
 _masakari_all_monitors: [hostmonitor, instancemonitor, introspectiveinstancemonitor, processmonitor]
 # The monitors that this host starts at boot, by whatever has installed them. Debian's Python packages have more hyphens in the names.
 _masakari_enabled_monitors: >-
@@ -107,6 +161,24 @@ _masakari_check_monitors: >-
 
 # The alert programs that come with masakari-c, and the setting without which each cannot work.
 _masakari_shipped_alerts: {mail: to, webhook: url}
+
+# Why nobody would be told of a failure. The playbook for plain KVM hosts has no group of engines, and runs one on each host.
+_masakari_untold: >-
+  {%- set reasons = [] -%}
+  {%- for host in (_masakari_engine_hosts or ansible_play_hosts_all) if masakari_require_alerts | bool -%}
+  {%-   set own = hostvars[host] -%}
+  {%-   if not (own.masakari_alerts_program | default(masakari_alerts_program)
+          or own.masakari_metrics_enabled | default(masakari_metrics_enabled) | bool
+          or (own.masakari_masakari_conf_overrides | default(masakari_masakari_conf_overrides)).alerts.program | default('')) -%}
+  {%-     set _ = reasons.append('NOBODY WOULD BE TOLD of a failure: the engines have no alert program; remedy: set '
+            ~ 'masakari_alerts_program and masakari_alerts_settings, or masakari_metrics_enabled for Prometheus.') -%}
+  {%-   elif own._masakari_alert_test.rc | default(0) != 0 -%}
+  {%-     set _ = reasons.append('NOBODY WOULD BE TOLD of a failure: the test message from ' ~ host ~ ' has failed: '
+            ~ own._masakari_alert_test.stderr_lines | default([]) | last | default('the program has printed no reason')
+            ~ '; remedy: correct masakari_alerts_settings, or let that host reach the receiver.') -%}
+  {%-   endif -%}
+  {%- endfor -%}
+  {{ reasons | unique }}
 
 _masakari_prefix: "{{ masakari_bin | dirname }}"
 
@@ -452,6 +524,7 @@ _masakari_engine_devices: >-
         if name and hostvars[host].masakari_fence_device | default({}) -%}
   {%-   set _ = sections.update({name: hostvars[host].masakari_fence_device | dict2items | rejectattr('key', 'match', 'pcmk_') | items2dict}) -%}
   {%- endfor -%}
+  {%- set _ = sections.update(_masakari_ceph_hosts | masakari_ceph_sections(masakari_etc_dir) if _masakari_has_ceph_key else {}) -%}
   {{ sections | combine(masakari_engine_fence_devices) }}
 _masakari_engine_agents: "{{ _masakari_engine_devices.values() | selectattr('agent', 'defined') | map(attribute='agent') | unique }}"
 _masakari_engine_agent_packages: >-
@@ -460,7 +533,11 @@ _masakari_engine_agent_packages: >-
       _masakari_engine_agents | reject('eq', 'fence_ceph_blocklist') | masakari_agent_packages)
       + ('fence_ceph_blocklist' in _masakari_engine_agents) | ternary(['librados2'], [])
   }}
-_masakari_engine_packages: "{{ masakari_engine_fence_packages + _masakari_engine_agents | masakari_agent_tools(ansible_facts['os_family']) }}"
+_masakari_engine_packages: >-
+  {{
+    masakari_engine_fence_packages + _masakari_engine_agents | masakari_agent_tools(ansible_facts['os_family'])
+      + (['librados2'] if _masakari_has_ceph_key and 'librados2' not in masakari_engine_fence_packages else [])
+  }}
 # The hosts, by Nova's names, that the engines could not power off. Ceph's blocklist does not tell whether a host is dead.
 _masakari_deviceless: >-
   {{ (_masakari_compute_names.values() | select | list + _masakari_listed_hosts) | unique | masakari_deviceless(_masakari_engine_devices) }}

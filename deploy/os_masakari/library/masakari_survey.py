@@ -1,0 +1,177 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Ansible module: what the role has to know of a compute host before it chooses its defaults."""
+
+DOCUMENTATION = """
+module: masakari_survey
+short_description: Reads a compute host's cluster, its access to Ceph and its interfaces
+description:
+  - The module changes nothing, and sends nothing to Ceph.
+options:
+  monitors_conf:
+    description: The path of masakarimonitors.conf.
+    type: path
+    default: /etc/masakarimonitors/masakarimonitors.conf
+  ceph_dir:
+    description: The directory of ceph.conf and the keyrings.
+    type: path
+    default: /etc/ceph
+author:
+  - masakari-c
+"""
+
+EXAMPLES = """
+- name: Survey the host
+  masakari_survey:
+  register: survey
+"""
+
+RETURN = """
+nodename:
+  description: The host's own name.
+  type: str
+  returned: success
+cluster:
+  description: C(none), C(own) for a cluster that this role has configured, or C(other).
+  type: str
+  returned: success
+ceph:
+  description:
+    - C(conf) is a ceph.conf with only what a client needs to connect, or empty if the host has none.
+    - C(addresses) are those from which the host reaches Ceph's monitors.
+    - C(has_daemons) says whether the host runs Ceph itself.
+    - C(keyrings) has, for each Ceph user with a keyring, the group that may read that file.
+  type: dict
+  returned: success
+wired:
+  description: The interfaces that have a NIC, a veth pair or another interface below them.
+  type: list
+  returned: success
+"""
+
+import grp
+import ipaddress
+import os
+import pathlib
+import re
+import socket
+import stat
+
+from ansible.module_utils.basic import AnsibleModule
+
+ARGUMENTS = {
+    "monitors_conf": {"type": "path", "default": "/etc/masakarimonitors/masakarimonitors.conf"},
+    "ceph_dir": {"type": "path", "default": "/etc/ceph"},
+}
+# The rest of a ceph.conf can have passwords, such as that of the object gateway in Keystone.
+CLIENT_OPTION = re.compile("fsid$|mon_host$|mon_dns_srv_name$|ms_|auth_")
+# As packages name the units, and as cephadm does.
+CEPH_UNIT = re.compile(r"\bceph-((mon|osd|mgr|mds)@|[0-9a-f-]{36}@(mon|osd|mgr|mds)\.)")
+
+
+def read(path: pathlib.Path) -> str:
+    """The text of a file that need not exist."""
+    try:
+        return path.read_text(encoding="utf-8", errors="replace")
+    except (FileNotFoundError, NotADirectoryError):
+        return ""
+
+
+def find_cluster(module: AnsibleModule) -> str:
+    """The role for the Python services does not write pacemaker_node_type."""
+    states = module.run_command(["systemctl", "show", "--property=ActiveState,UnitFileState",
+                                 "--value", "corosync", "pacemaker", "pacemaker_remote"],
+                                check_rc=True)[1]
+    if not {"active", "activating", "enabled"}.intersection(states.split()):
+        return "none"
+    conf = read(pathlib.Path(module.params["monitors_conf"]))
+    unit = module.run_command(["systemctl", "cat", "masakari-hostmonitor"])[1]
+    is_own = (re.search(r"(?m)^pacemaker_node_type *= *cluster$", conf)
+              and re.search(r"(?m)^X-Program *= *masakari-c$", unit))
+    return "own" if is_own else "other"
+
+
+def client_options(text: str) -> dict[str, str]:
+    """Those of a ceph.conf. Old files have a section for each monitor in place of mon_host."""
+    sections: dict[str, dict[str, str]] = {}
+    options: dict[str, str] = {}
+    for line in text.replace("\\\n", "").splitlines():
+        line = re.split("[#;]", line)[0].strip()
+        name, is_option, value = line.partition("=")
+        if line.startswith("["):
+            options = sections.setdefault(line.strip("[] "), {})
+        elif is_option:
+            options[re.sub("[ _-]+", "_", name.strip())] = value.strip().strip("\"'")
+    monitors = ",".join(one["mon_addr"] for one in sections.values() if "mon_addr" in one)
+    merged = {**({"mon_host": monitors} if monitors else {}), **sections.get("global", {}),
+              **sections.get("client", {})}
+    return {name: value for name, value in merged.items() if CLIENT_OPTION.match(name)}
+
+
+def monitor_hosts(mon_host: str) -> list[str]:
+    """The addresses and names in a value such as [v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0] mon2."""
+    hosts = []
+    for word in mon_host.replace(",", " ").split():
+        word = re.sub(r"^\[?(v1|v2|any):", "", word).partition("/")[0]
+        if word.startswith("["):
+            word = word.lstrip("[").partition("]")[0]
+        hosts.append((word if word.count(":") > 1 else word.partition(":")[0]).rstrip("]"))
+    return list(dict.fromkeys(hosts))
+
+
+def source_addresses(hosts: list[str]) -> list[str]:
+    """Ceph knows a client by the address from which it has reached a monitor. To connect a UDP
+    socket only looks up the route."""
+    found = set()
+    for host in hosts:
+        try:
+            for family, kind, _, _, peer in socket.getaddrinfo(host, 3300, type=socket.SOCK_DGRAM):
+                with socket.socket(family, kind) as probe:
+                    probe.connect(peer)
+                    found.add(probe.getsockname()[0])
+        except OSError:
+            continue  # the host does not reach this monitor
+    return sorted(one for one in found if not ipaddress.ip_address(one).is_loopback)
+
+
+def keyring_groups(directory: pathlib.Path) -> dict[str, str]:
+    """The group is empty if it may not read the file, or is root's."""
+    names = {group.gr_gid: group.gr_name for group in grp.getgrall() if group.gr_gid != 0}
+    return {path.name[len("ceph.client."):-len(".keyring")]:
+            names.get(path.stat().st_gid, "") if path.stat().st_mode & stat.S_IRGRP else ""
+            for path in directory.glob("ceph.client.*.keyring") if path.exists()}
+
+
+def survey_ceph(module: AnsibleModule) -> dict[str, object]:
+    """See RETURN."""
+    directory = pathlib.Path(module.params["ceph_dir"])
+    options = client_options(read(directory / "ceph.conf"))
+    lines = "".join(f"{name} = {value}\n" for name, value in sorted(options.items()))
+    units = module.run_command(["systemctl", "list-units", "--all", "--plain", "--full", "ceph-*"],
+                               check_rc=True)[1]
+    return {"conf": f"[global]\n{lines}" if options else "",
+            "addresses": source_addresses(monitor_hosts(options.get("mon_host", ""))),
+            "has_daemons": CEPH_UNIT.search(units) is not None,
+            "keyrings": keyring_groups(directory)}
+
+
+def is_wired(link: pathlib.Path) -> bool:
+    """A bridge without ports is not, and neither is one of Open vSwitch."""
+    try:
+        return ((link / "device").exists() or any(link.glob("lower_*"))
+                or read(link / "iflink") != read(link / "ifindex"))
+    except OSError:
+        return False  # the port of an instance that has just stopped
+
+
+def main() -> None:
+    """Reads the host."""
+    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    links = pathlib.Path("/sys/class/net").glob("*")
+    module.exit_json(changed=False, nodename=os.uname().nodename, cluster=find_cluster(module),
+                     ceph=survey_ceph(module),
+                     wired=sorted(link.name for link in links if is_wired(link)))
+
+
+if __name__ == "__main__":
+    main()
