@@ -31,7 +31,7 @@ bool msk_access_path_matches(const char *pattern, const char *path);
 bool msk_access_rules_allow(const GPtrArray *rules, const char *service, const char *method,
                             const char *path);
 
-/** msk_access_rules_name: the same, but only with rules that spell out their resource and their
- *  action, such as "/v1/hosts/{name}/fence". */
+/** msk_access_rules_name: the same, but without the rules that have only wildcards after the
+ *  version. A rule has to name some part of @path, as "/v1/hosts/{name}/{action}" does. */
 bool msk_access_rules_name(const GPtrArray *rules, const char *service, const char *method,
                            const char *path);

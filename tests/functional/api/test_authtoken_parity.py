@@ -422,14 +422,27 @@ def test_access_rules_for_the_routes_of_operators(keystone, services):
     services.options["keystone_authtoken"]["service_type"] = "instance-ha"
     services.api()
     for number, (path, status) in enumerate((
-            ("/v1/**", 401), ("/v1/*/pause", 401), ("/v1/recovery/*", 401),
-            ("/v1/recovery/pause", 200), ("/ops/v1/**", 200))):
+            ("/v1/**", 401), ("/v1/*/*", 401), ("/v1/{a}/**", 401), ("/v1**", 401),
+            ("/v*/**", 401), ("/v1/hosts/**", 401), ("/ops/v1/**", 200),
+            # With 0.5.0, these routes were matched as if they were below /v1.
+            ("/v1/recovery/pause", 200), ("/v1/recovery/*", 200), ("/v1/recovery/**", 200),
+            ("/v1/recovery/{action}", 200), ("/v1/*/pause", 200), ("/v1/**/pause", 200))):
         keystone.knows(f"t{number}", application_credential={"id": "c", "access_rules": [
             {"id": "r", "service": "instance-ha", "method": "POST", "path": path}]})
         assert services.rest.call("POST", "//ops/v1/recovery/pause", {},
                                   {"X-Auth-Token": f"t{number}"})[0] == status, path
         if status == 200:
             services.manage("recovery", "resume")
+
+    keystone.knows(services.rest.token)
+    services.rest.segment_with_host("h1")
+    keystone.knows("hosts", application_credential={"id": "c", "access_rules": [
+        {"id": "r", "service": "instance-ha", "method": method, "path": "/v1/hosts/**"}
+        for method in ("GET", "POST")]})
+    assert [services.rest.call(method, f"//ops/v1/{route}", body, {"X-Auth-Token": "hosts"})[0]
+            for method, route, body in (("GET", "hosts/h1", None), ("GET", "summary", None),
+                                        ("POST", "hosts/h1/maintenance", {"state": "off"}))
+            ] == [200, 401, 200]
 
 
 def test_access_rules_that_look_at_what_the_client_wrote(keystone, services):
