@@ -266,6 +266,7 @@ interface Instance {
     host: string;
     segment: string | null;
     project: string | null;
+    project_name?: string | null;
     memory_mib: number;
     vcpus: number | null;
     marked: boolean;

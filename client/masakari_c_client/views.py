@@ -232,7 +232,7 @@ class Monitors(List):
 class Outages(List):
     """List the failures, and how long each instance was down"""
     route, member = "outages", "failures"
-    options = (HOST, INSTANCE, Option("--project", "Only the instances of this project, by ID"),
+    options = (HOST, INSTANCE, Option("--project", "Only this project's instances, by name or ID"),
                NOTIFICATION, SINCE, UNTIL, flag("--events", "Add the events of each failure"), LIVE)
     columns = ("began_at", "ended_at", "title", "result", "reason")
 

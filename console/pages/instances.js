@@ -25,10 +25,18 @@ export function openInstances({ host }) {
     const drawList = (answer, { backend }) => {
         const found = search.filter(
             answer.instances.filter((one) => host === undefined || one.host === host),
-            (one) => [one.name, one.uuid, one.host, one.segment, one.project]);
+            (one) => [one.name, one.uuid, one.host, one.segment, one.project, one.project_name ?? null]);
         const shown = { ...answer, instances: found.slice(0, search.limit) };
 
-        return found.length === 0 ? nothing("There is no such instance.") : [
+        if (found.length === 0) {
+            const lacksNames = answer.instances.some((one) => one.project !== null) &&
+                !answer.instances.some((one) => one.project_name);
+
+            return nothing(`There is no such instance.${lacksNames
+                ? " Keystone has not listed the names of the projects, so search for a project's ID."
+                : ""}`);
+        }
+        return [
             h("div.card.all-instances", null, drawInstances(
                 shown, { withHost: true, withSizes: true, withCommands: backend === "libvirt" })),
             search.drawMore(found.length, "instance")];

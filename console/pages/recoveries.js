@@ -16,7 +16,7 @@ const PAGE = 20;
 const FILTERS = [
     { key: "host", label: "Host" },
     { key: "instance", label: "Instance" },
-    { key: "project", label: "Project ID" },
+    { key: "project", label: "Project" },
     { key: "since", label: "Period", choices: PERIODS },
 ];
 

@@ -41,6 +41,8 @@ typedef struct {
      * no place among the workers. */
     void (*serve)(MskApiCall *call, void *data);
     void *data;
+    /* (nullable) whether this browser, which has asked for "/", is sent to @prefix. */
+    bool (*takes_browser)(const MskApiCall *call);
 } MskApiMount;
 
 /* [DEFAULT] auth_strategy */

@@ -296,6 +296,37 @@ serve_v1(MskApiCall *call)
     run_route(call, route, project);
 }
 
+/* "text/html" alone does not tell, because Java's HTTP client asks for that by default. */
+static bool
+is_from_browser(const MskHttpRequest *request)
+{
+    const char *accept = msk_http_request_header(request, "Accept");
+
+    return strcmp(request->method, "GET") == 0 && accept != NULL &&
+           g_str_has_prefix(accept, "text/html") &&
+           strstr(accept, "application/xhtml+xml") != NULL && strstr(accept, "json") == NULL;
+}
+
+/* Returns: whether the call was answered. */
+static bool
+redirect_browser(MskApiCall *call)
+{
+    const MskApiMount *mounts = is_from_browser(call->http) ? call->settings->mounts : NULL;
+
+    for (const MskApiMount *mount = mounts; mount != NULL && mount->prefix != NULL; mount++) {
+        if (mount->takes_browser != NULL && mount->takes_browser(call)) {
+            /* It is relative, for a proxy's prefix. */
+            g_autofree char *location = g_strconcat(".", mount->prefix, "/", NULL);
+
+            call->response->status = 302;
+            msk_http_response_add_header(call->response, "Location", location);
+            msk_http_response_add_header(call->response, "Cache-Control", "no-store");
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The documents outside of /v1 have no version of their own. */
 static void
 serve_root(MskApiCall *call)
@@ -305,10 +336,10 @@ serve_root(MskApiCall *call)
     if (!check_size(call) || !check_content_types(call) || !read_body(call, has_length)) {
         return;
     }
-    if (strcmp(call->path, "/") == 0) {
-        msk_api_versions_list(call);
-    } else {
+    if (strcmp(call->path, "/") != 0) {
         msk_api_versions_choices(call, call->path);
+    } else if (!redirect_browser(call)) {
+        msk_api_versions_list(call);
     }
 }
 

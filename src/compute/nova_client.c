@@ -368,3 +368,10 @@ msk_compute_list_encrypted_volumes(MskCompute *self, int64_t timeout_us, GHashTa
 {
     return client_of(self)->list_encrypted_volumes(self, timeout_us, into, error);
 }
+
+/* The same for Keystone. */
+GHashTable *
+msk_compute_list_projects(MskCompute *self, int64_t timeout_us, GError **error)
+{
+    return client_of(self)->list_projects(self, timeout_us, error);
+}

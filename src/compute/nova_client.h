@@ -74,6 +74,7 @@ typedef struct MskNovaClient {
                                const char *host, bool member, GError **error);
     bool (*list_encrypted_volumes)(MskCompute *self, int64_t timeout_us, GHashTable *into,
                                    GError **error);
+    GHashTable *(*list_projects)(MskCompute *self, int64_t timeout_us, GError **error);
 } MskNovaClient;
 
 /* A server's fault has these words of QEMU if another process has locked one of its disks. */
@@ -288,3 +289,7 @@ bool msk_compute_list_encrypted_volumes(MskCompute *self, int64_t timeout_us, GH
  */
 bool msk_compute_set_aggregate_host(MskCompute *self, MskComputeCall *call, int64_t aggregate_id,
                                     const char *host, bool member, GError **error);
+
+/** msk_compute_list_projects: queries Keystone. No recovery needs it.
+ *  Returns: (transfer full) the ID of each project to its name. */
+GHashTable *msk_compute_list_projects(MskCompute *self, int64_t timeout_us, GError **error);

@@ -197,13 +197,15 @@ show(const MskOption *option, const char *text)
     if (option->secret) {
         return g_strdup("***");
     }
+    /* The log would not recognize the password of a URL that is cut before its "@". */
+    g_autofree char *masked = msk_mask_secrets(text);
     /* A line that was indented by mistake continues this value, and may set a password. */
-    const char *second_line = text + strcspn(text, "\n");
+    const char *second_line = masked + strcspn(masked, "\n");
     const char *equals = strchr(second_line, '=');
     g_autofree char *cut =
-        equals != NULL ? g_strdup_printf("%.*s= ...", (int) (equals - text), text) : NULL;
+        equals != NULL ? g_strdup_printf("%.*s= ...", (int) (equals - masked), masked) : NULL;
 
-    escaped = msk_escape_controls(cut != NULL ? cut : text);
+    escaped = msk_escape_controls(cut != NULL ? cut : masked);
     if (g_utf8_strlen(escaped, -1) > SHOWN_MAX_CHARS) {
         g_autofree char *start = g_utf8_substring(escaped, 0, SHOWN_MAX_CHARS);
 

@@ -22,10 +22,15 @@
     "[ub]?\\\\[\"']\\K(?:[^\\\\]|\\\\[^\"'])++|\\K[^ \t\r\n,;&)\\]}\"'<\\\\]++)"
 
 static const char *const secrets[] = {
+    /* A quote ends a URL, unless it is within the password. */
+    "://[^\\s\"'<>:/?#[]*+:(?![0-9]*+/|[0-9]++[\"'][,}\\]])"
+    "\\K[^\\s@\"'<>]{0,200}+[\"'<>][^\\s@/]{0,200}+(?=@)",
     /* The password of a URL goes on to the last @: it may hold any character, and other servers
      * with passwords may follow. A web address may have a port and an @ in its path. */
     "(?:https?://[^\\s\"'<>:/?#]*+:(?![0-9]*+/)|(?<!http)(?<!https)://[^\\s\"'<>:/?#]*+:)"
-    "\\K[^\\s\"'<>]{1,1000}(?=@)",
+    "\\K[^\\s\"'<>]{1,4000}(?=@)",
+    /* curl -u bob:x */
+    "(?<![\\w-])(?:-u|--user|--proxy-user)[ \t=][\"']?[^\\s\"':]{0,200}+:\\K[^\\s\"']++",
     "authorization" IS "(?:[ub]?\\\\?[\"'])?\\K[^\r\n\"'\\\\]++"
     "|(?:" NAME "(?:" IS "|" TAG ")|" ARGUMENT ")" VALUE,
 };
@@ -53,6 +58,18 @@ msk_mask_secrets(const char *message)
         masked = next;
     }
     return masked != NULL ? masked : g_strdup("(message omitted: too long to mask its secrets)");
+}
+
+void
+msk_keep_end(GString *text, size_t max_bytes)
+{
+    if (text->len <= max_bytes) {
+        return;
+    }
+    size_t start = text->len - max_bytes;
+    size_t word_end = start - 1 + strcspn(text->str + start - 1, " \t\n");
+
+    g_string_erase(text, 0, (gssize) (word_end + 1 < text->len ? word_end + 1 : start));
 }
 
 char *

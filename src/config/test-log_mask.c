@@ -48,6 +48,12 @@ static const struct {
     {"mysql://root:1234/5@host/db", "mysql://root:***@host/db"},
     {"mysql://root:1234#5@host:3306/db", "mysql://root:***@host:3306/db"},
     {"rabbit://u:12?3@h1:5672,u:12?3@h2/v", "rabbit://u:***@h2/v"},
+    {"https://bob:it's@host/", "https://bob:***@host/"},
+    {"run 'smtp://bob:a<b>\"c@host' now", "run 'smtp://bob:***@host' now"},
+    {"{\"url\":\"http://h:80\",\"to\":\"a@b\"}", "{\"url\":\"http://h:80\",\"to\":\"a@b\"}"},
+    {"curl -u bob:sesame https://host/", "curl -u bob:*** https://host/"},
+    {"curl --proxy-user='bob:sesame' -s", "curl --proxy-user='bob:***' -s"},
+    {"runuser -u masakari -- true", "runuser -u masakari -- true"},
     {"https://host:443/path@x", "https://host:443/path@x"},
     {"mysql://host:3306/db?charset=utf8", "mysql://host:3306/db?charset=utf8"},
     {"http://host:80/path@x and a@b", "http://host:80/path@x and a@b"},
@@ -95,6 +101,25 @@ test_long_messages(void)
 }
 
 static void
+test_keep_end(void)
+{
+    static const struct {
+        const char *text;
+        const char *kept;
+    } rows[] = {{"short text", "short text"},
+                {"https://bob:sesame@h is down", "is down"},
+                {"cut before exactly 16 bytes", "exactly 16 bytes"},
+                {"0123456789abcdefghij\n", "56789abcdefghij\n"}};
+
+    for (size_t i = 0; i < G_N_ELEMENTS(rows); i++) {
+        g_autoptr(GString) text = g_string_new(rows[i].text);
+
+        msk_keep_end(text, 16);
+        g_assert_cmpstr(text->str, ==, rows[i].kept);
+    }
+}
+
+static void
 test_escape(void)
 {
     g_autofree char *escaped =
@@ -109,6 +134,7 @@ main(int argc, char **argv)
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/log_mask/mask", test_mask);
     g_test_add_func("/log_mask/long_messages", test_long_messages);
+    g_test_add_func("/log_mask/keep_end", test_keep_end);
     g_test_add_func("/log_mask/escape", test_escape);
     return g_test_run();
 }

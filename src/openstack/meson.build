@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 openstack = static_library('openstack', 'access_rules.c', 'cinder.c', 'credentials.c',
-  'keystone_auth.c', 'keystone_session.c', 'login_pauses.c',
+  'keystone_auth.c', 'keystone_projects.c', 'keystone_session.c', 'login_pauses.c',
   'keystone_token.c', 'nova_aggregates.c', 'nova_compute.c', 'nova_groups.c', 'nova_json.c',
   'nova_link.c', 'nova_migrations.c', 'nova_placement.c', 'nova_requests.c',
   'nova_server_changes.c', 'nova_servers.c', 'nova_services.c', 'token_validator.c',

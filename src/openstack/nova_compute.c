@@ -2,6 +2,7 @@
 #include "openstack/nova_compute.h"
 
 #include "openstack/cinder.h"
+#include "openstack/keystone_projects.h"
 #include "openstack/nova_api.h"
 #include "openstack/nova_requests.h"
 
@@ -44,6 +45,7 @@ msk_nova_compute_new_on(MskNovaLink *link)
         .list_allocated = msk_nova_api_list_allocated,
         .set_aggregate_host = msk_nova_api_set_aggregate_host,
         .list_encrypted_volumes = msk_cinder_list_encrypted,
+        .list_projects = msk_keystone_list_projects,
     };
     static const MskComputeDriver driver = {
         .name = "nova",

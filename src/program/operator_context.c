@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "program/operator_context.h"
 
+#include "compute/nova_client.h"
 #include "engine/loop/backends.h"
 #include "program/compute_new.h"
+
+#define LOG_NAME "masakari.program"
+#include "base/log.h"
+
+#define PROJECTS_US (INT64_C(5) * G_USEC_PER_SEC)
 
 MskOperatorContext *
 msk_operator_context_new_on(MskConfig *config, MskCompute *compute, GError **error)
@@ -30,6 +36,21 @@ msk_operator_context_new(MskConfig *config, MskStore *store, MskEventNotifier *e
         self->context.events = events;
     }
     return self;
+}
+
+GHashTable *
+msk_operator_context_projects(const MskOperatorContext *self)
+{
+    MskCompute *compute = self->context.compute;
+    g_autoptr(GError) error = NULL;
+    GHashTable *names = compute->driver->nova != NULL
+                            ? msk_compute_list_projects(compute, PROJECTS_US, &error)
+                            : NULL;
+
+    if (error != NULL) {
+        log_debug("projects are shown without their names: %s", error->message);
+    }
+    return names != NULL ? names : g_hash_table_new(g_str_hash, g_str_equal);
 }
 
 void

@@ -18,5 +18,8 @@ MskOperatorContext *msk_operator_context_new(MskConfig *config, MskStore *store,
 /** msk_operator_context_new_on: one without a database. @compute: (transfer full) */
 MskOperatorContext *msk_operator_context_new_on(MskConfig *config, MskCompute *compute,
                                                 GError **error);
+/** msk_operator_context_projects: Blocks. Returns: (transfer full) the ID of each project to its
+ *  name. It is empty without OpenStack, and if Keystone does not list them for this account. */
+GHashTable *msk_operator_context_projects(const MskOperatorContext *self);
 void msk_operator_context_free(MskOperatorContext *self);
 G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskOperatorContext, msk_operator_context_free)

@@ -348,6 +348,15 @@ presentable(const char *message)
     return msk_escape_controls(masked);
 }
 
+/* Until the log is open; --check and some commands open none. */
+static void
+log_to_terminal(const MskLogRecord *record, G_GNUC_UNUSED void *data)
+{
+    g_autofree char *message = presentable(record->message);
+
+    g_printerr("%s %s %s\n", msk_log_level_name(record->level), record->logger, message);
+}
+
 /* Prints an error to stderr, for tools and for errors before the log is open. */
 static void
 complain(const MskProgramSpec *spec, const GError *error)
@@ -612,6 +621,7 @@ msk_program_main(const MskProgramSpec *spec, int argc, char **argv)
     /* Setting the threshold stops glibc from raising it whenever a large block is freed. */
     (void) mallopt(M_TRIM_THRESHOLD, 1024 * 1024);
     open_standard_streams();
+    msk_log_set_sink(log_to_terminal, NULL);
     g_set_prgname(spec->name);
     /* A closed connection should fail the write, not kill the program. */
     (void) sigaction(SIGPIPE, &ignore, NULL);

@@ -53,13 +53,25 @@ send_file(MskApiCall *call, const MskConsoleFile *file)
     call->is_routine = true;
 }
 
-bool
-msk_console_admit(MskApiCall *call)
+static bool
+is_in_networks(const MskApiCall *call)
 {
     const char *const *networks = call->settings->console_networks;
     g_autofree char *address = msk_client_address(call->http, &call->settings->proxy);
 
-    if (networks == NULL || networks[0] == NULL || msk_client_is_in(address, networks)) {
+    return networks == NULL || networks[0] == NULL || msk_client_is_in(address, networks);
+}
+
+bool
+msk_console_is_available(const MskApiCall *call)
+{
+    return msk_console_files[0].path != NULL && is_in_networks(call);
+}
+
+bool
+msk_console_admit(MskApiCall *call)
+{
+    if (is_in_networks(call)) {
         return true;
     }
     msk_rest_fault(call, 403,

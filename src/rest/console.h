@@ -24,6 +24,9 @@ typedef struct {
 /* Written by tools/embed-console.py; empty in a build with -Dconsole=false. */
 extern const MskConsoleFile msk_console_files[];
 
+/** msk_console_is_available: whether it was built, and this client may load it. */
+bool msk_console_is_available(const MskApiCall *call);
+
 /** msk_console_admit: applies console_networks. Returns: false when the call was answered. */
 bool msk_console_admit(MskApiCall *call);
 

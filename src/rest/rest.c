@@ -194,8 +194,8 @@ msk_rest_new(MskConfig *config)
 {
     MskRest *self = g_new0(MskRest, 1);
     const MskApiMount mounts[MAX_MOUNTS] = {
-        {MSK_REST_PREFIX, serve_route, self},
-        {MSK_CONSOLE_PREFIX, msk_console_serve, NULL},
+        {MSK_REST_PREFIX, serve_route, self, NULL},
+        {MSK_CONSOLE_PREFIX, msk_console_serve, NULL, msk_console_is_available},
     };
 
     g_mutex_init(&self->lock);

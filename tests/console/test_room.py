@@ -13,6 +13,8 @@ def tight_cloud():
     """Its lists have several pages."""
     with Cloud({"rack1": ["cmp1", "cmp2", "cmp3"]}) as cloud:
         cloud.servers = fill(cloud.nova, web=HOSTILE)
+        cloud.nova.servers[cloud.servers["db"]].project = "p9"
+        cloud.nova.projects["p9"] = "Accounting"
         cloud.services.options["DEFAULT"]["osapi_max_limit"] = 2
         cloud.start()
         yield cloud
@@ -43,6 +45,8 @@ def test_room_and_instances_are_loaded_once_and_searched_in_the_page(tab, cloud)
     tab.calls()
     tab.fill(search="cmp2 <img")
     tab.wait(lambda: tab.texts("tbody b") == [HOSTILE], "one instance")
+    tab.fill(search="accounting")
+    tab.wait(lambda: tab.texts("tbody b") == ["db"], "the instance of that project")
     check_idle(tab)
 
 

@@ -220,6 +220,25 @@ def test_the_console_is_kept_to_its_networks():
         assert len(keystone.sign_ins) == 1
 
 
+def test_only_a_browser_that_may_load_the_console_is_sent_there():
+    browser = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"
+    java = "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2"
+    with Services() as services:
+        services.options["DEFAULT"].update(use_forwarded_for=True, console_networks="192.0.2.0/24")
+        services.db_sync()
+        services.api()
+
+        def root(accept, client="192.0.2.1"):
+            return services.rest.call("GET", "//", headers={"Accept": accept,
+                                                            "X-Forwarded-For": client})
+
+        status, headers, _ = root(browser)
+        assert (status, headers["Location"]) == (302, "./console/")
+        for status, _, body in (root(browser, "198.51.100.1"), root(java), root("*/*"),
+                                root("application/json")):
+            assert status == 200 and body["versions"][0]["id"] == "v1.0"
+
+
 def test_a_token_ends_with_its_sign_out():
     with PickyKeystone() as keystone, services_of(keystone) as services:
         services.options["keystone_authtoken"]["token_cache_time"] = 300

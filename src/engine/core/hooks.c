@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/datetime.h"
+#include "config/log_mask.h"
 #include "system/child_process.h"
 
 #define LOG_NAME "masakari.engine.manager"
@@ -46,7 +47,7 @@ on_output(const char *bytes, size_t length, bool errors, void *data)
 
     if (errors) {
         g_string_append_len(self->errors, bytes, (ssize_t) length);
-        g_string_erase(self->errors, 0, MAX((ssize_t) self->errors->len - (ssize_t) MAX_ERRORS, 0));
+        msk_keep_end(self->errors, MAX_ERRORS);
         return;
     }
     for (size_t i = 0; i < length; i++) {

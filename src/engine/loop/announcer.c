@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "config/log_mask.h"
 #include "store/records/announced.h"
 #include "store/records/messages.h"
 #include "system/child_process.h"
@@ -30,7 +31,7 @@ on_output(const char *bytes, size_t length, G_GNUC_UNUSED bool errors, void *dat
     GString *output = ((Run *) data)->output;
 
     g_string_append_len(output, bytes, (ssize_t) length);
-    g_string_erase(output, 0, MAX((ssize_t) output->len - MAX_OUTPUT, 0));
+    msk_keep_end(output, MAX_OUTPUT);
 }
 
 /* Once the lease has expired, another engine may take the message. */
@@ -170,10 +171,14 @@ static void
 check_program(const MskJob *job)
 {
     const char *path = job->context->settings->alert_program;
-    const char *problem = !g_path_is_absolute(path)                    ? "is not an absolute path"
-                          : !g_file_test(path, G_FILE_TEST_IS_REGULAR) ? "is not a file"
-                          : access(path, X_OK) != 0 ? "is not executable for the engine's user"
-                                                    : NULL;
+    bool is_file = g_file_test(path, G_FILE_TEST_IS_REGULAR);
+    bool is_command_line = !is_file && (strchr(path, ' ') != NULL || strstr(path, "://") != NULL);
+    const char *problem = is_command_line
+                              ? "is not a file (the option takes no URL and no arguments)"
+                          : !g_path_is_absolute(path) ? "is not an absolute path"
+                          : !is_file                  ? "is not a file"
+                          : access(path, X_OK) != 0   ? "is not executable for the engine's user"
+                                                      : NULL;
 
     if (problem != NULL) {
         log_error("[alerts] program %s %s, so no alert can be sent. Install the program, or "

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "config/log_mask.h"
 
 #define NO_OP "no_op" /* upstream's task that does nothing */
 
@@ -294,7 +295,9 @@ msk_exec_line_parse(const char *line, size_t length)
 {
     MskExecLine result = {.progress = -1.0};
     size_t start = parse_percent(line, length, &result.progress);
-    g_autofree char *text = g_utf8_make_valid(line + start, (gssize) (length - start));
+    g_autofree char *valid = g_utf8_make_valid(line + start, (gssize) (length - start));
+    g_autofree char *masked = msk_mask_secrets(valid);
+    g_autofree char *text = g_utf8_make_valid(masked, -1); /* the mask works on bytes */
     GString *clean = g_string_new(NULL);
 
     for (char *p = text; *p != '\0'; p = g_utf8_next_char(p)) {

@@ -96,7 +96,7 @@ MskExecDecision msk_exec_decide(MskExecHistory history, bool repeatable);
 /* A line that a program wrote. */
 typedef struct {
     double progress; /* 0.0 to 1.0; negative when the line does not say */
-    char *text;      /* UTF-8 without control characters, up to MSK_EXEC_MAX_LINE bytes */
+    char *text; /* UTF-8 without secrets or control characters, up to MSK_EXEC_MAX_LINE bytes */
 } MskExecLine;
 
 #define MSK_EXEC_MAX_LINE 400

@@ -192,6 +192,7 @@ test_lines(void)
         {"%", -1, "%"},
         {"7", -1, "7"},
         {"a\tb\033[1m\r", -1, "a b [1m"},
+        {"https://bob:sesame@h is down", -1, "https://bob:***@h is down"},
         {"\xff", -1, "\xef\xbf\xbd"},
         {"gr\xc3\xbc\xc3\x9f", -1, "gr\xc3\xbc\xc3\x9f"},
     };

@@ -2,6 +2,7 @@
 #include "monitor/process/listed_command.h"
 
 #include "base/error.h"
+#include "config/log_mask.h"
 #include "system/child_process.h"
 
 #include <errno.h>
@@ -27,9 +28,7 @@ keep_end(const char *bytes, size_t length, bool errors, void *data)
 
     (void) errors;
     g_string_append_len(output, bytes, (ssize_t) length);
-    if (output->len > SHOWN_BYTES) {
-        g_string_erase(output, 0, (ssize_t) (output->len - SHOWN_BYTES));
-    }
+    msk_keep_end(output, SHOWN_BYTES);
 }
 
 /* Returns: (transfer full) (nullable) */

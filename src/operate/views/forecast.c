@@ -22,6 +22,7 @@ msk_forecast_view_clear(MskForecastView *self)
     g_clear_pointer(&self->held, g_ptr_array_unref);
     g_clear_pointer(&self->segments, g_ptr_array_unref);
     json_decref(self->faults);
+    g_clear_pointer(&self->projects, g_hash_table_unref);
     msk_history_free(self->engines);
     g_clear_pointer(&self->silent, g_hash_table_unref);
     g_clear_pointer(&self->sources, g_hash_table_unref);
@@ -437,6 +438,13 @@ describe_forecast(const MskForecastView *self)
         json_t *one = describe_verdict(self, verdict);
 
         add_size(self, verdict->instance, one);
+        if (self->projects != NULL) {
+            const char *id = verdict->instance->project;
+
+            msk_json_put(
+                one, "project_name",
+                msk_json_text(id != NULL ? g_hash_table_lookup(self->projects, id) : NULL));
+        }
         msk_json_push(instances, one);
     }
     for (unsigned i = 0; i < self->notes->len; i++) {
@@ -445,6 +453,12 @@ describe_forecast(const MskForecastView *self)
     return json_pack("{s:o, s:o, s:o, s:b}", "instances", instances, "notes", notes, "findings",
                      msk_open_findings_json(self->lapses), "findings_current",
                      self->basis.are_current);
+}
+
+void
+msk_forecast_view_name_projects(MskForecastView *self)
+{
+    self->projects = msk_operator_context_projects(self->opened);
 }
 
 json_t *
@@ -717,8 +731,11 @@ msk_view_instances(const MskViewQuery *query, GError **error)
 {
     g_auto(MskForecastView) self = {0};
 
-    return msk_forecast_view_read_instances(query, &self, error) ? msk_forecast_view_json(&self)
-                                                                 : NULL;
+    if (!msk_forecast_view_read_instances(query, &self, error)) {
+        return NULL;
+    }
+    msk_forecast_view_name_projects(&self);
+    return msk_forecast_view_json(&self);
 }
 
 /* ---- without a database ------------------------------------------------------------------ */

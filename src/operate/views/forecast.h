@@ -24,14 +24,15 @@ typedef struct {
     GPtrArray *lapses;   /* MskFinding, of the survey: those that break a link of these hosts */
     unsigned n_left;     /* see msk_history_count_left() */
     bool ignores_lapses;
-    unsigned n_down_now; /* of the verdicts; these are not among n_fates */
-    GPtrArray *notes;    /* char * */
-    GHashTable *silent;  /* MskTarget: hosts without a heartbeat, on which instances should run */
-    MskHistory *engines; /* only what it says of them */
-    GPtrArray *failed;   /* (nullable) MskTarget: of what-if, in the order of the query */
-    GPtrArray *held;     /* (nullable) char *: those of them that have failed, and wait */
-    json_t *faults;      /* (nullable) of what-if: [{"name", "faults"}] for each of them */
-    GPtrArray *segments; /* (nullable) MskSegmentForecast: of instances */
+    unsigned n_down_now;  /* of the verdicts; these are not among n_fates */
+    GPtrArray *notes;     /* char * */
+    GHashTable *silent;   /* MskTarget: hosts without a heartbeat, on which instances should run */
+    MskHistory *engines;  /* only what it says of them */
+    GPtrArray *failed;    /* (nullable) MskTarget: of what-if, in the order of the query */
+    GPtrArray *held;      /* (nullable) char *: those of them that have failed, and wait */
+    json_t *faults;       /* (nullable) of what-if: [{"name", "faults"}] for each of them */
+    GPtrArray *segments;  /* (nullable) MskSegmentForecast: of instances */
+    GHashTable *projects; /* (nullable) an ID to its name; see msk_forecast_view_name_projects() */
 } MskForecastView;
 
 /* @self: (out) zeroed before; clear it also after a failure. */
@@ -49,6 +50,8 @@ bool msk_forecast_view_read_without_records(MskOperatorContext *opened, const GP
 void msk_forecast_view_clear(MskForecastView *self);
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(MskForecastView, msk_forecast_view_clear)
 
+/** msk_forecast_view_name_projects: queries Keystone, so that the JSON has "project_name". */
+void msk_forecast_view_name_projects(MskForecastView *self);
 /** msk_forecast_view_json: Returns: (transfer full) */
 json_t *msk_forecast_view_json(const MskForecastView *self);
 

@@ -54,7 +54,9 @@ msk_history_filter_read(const MskViewQuery *query, MskHistoryFilter *ret, GError
     ret->query = query;
     ret->limit = query->limit != 0 ? query->limit : DEFAULT_LIMIT;
     ret->names = msk_instance_names_new(query->is_live ? query->config : NULL, store);
-    return (query->host == NULL ||
+    return (query->project == NULL || (ret->project = msk_instance_names_find_project(
+                                           ret->names, query->project, error)) != NULL) &&
+           (query->host == NULL ||
             (ret->host_uuid = find_host_uuid(store, query->host, error)) != NULL) &&
            (query->segment == NULL ||
             (ret->segment = msk_find_segment(store, query->segment, error)) != NULL);
@@ -64,6 +66,7 @@ void
 msk_history_filter_clear(MskHistoryFilter *self)
 {
     g_free(self->host_uuid);
+    g_free(self->project);
     msk_segment_free(self->segment);
     msk_instance_names_free(self->names);
 }

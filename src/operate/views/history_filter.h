@@ -9,6 +9,7 @@
 typedef struct {
     const MskViewQuery *query;
     char *host_uuid;     /* (nullable) also of a host that was removed */
+    char *project;       /* (nullable) its ID */
     MskSegment *segment; /* (nullable) */
     int64_t limit;
     MskInstanceNames *names;

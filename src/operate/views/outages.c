@@ -90,7 +90,7 @@ list_instances(void *names, const char *host)
 static bool
 passes(const MskHistoryFilter *filter, const MskOutage *outage, unsigned *n_unknown)
 {
-    const char *wanted = filter->query->project;
+    const char *wanted = filter->project;
 
     if (!msk_history_filter_passes(filter, outage->uuid, outage->entry->host)) {
         return false;

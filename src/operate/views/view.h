@@ -37,7 +37,7 @@ typedef struct {
     char *host;       /* the last of them */
     char *segment;
     char *instance; /* a name or a UUID */
-    char *project;
+    char *project;  /* an ID; if it is live, also a name */
     char *notification;
     char *work;
     char *incident;

@@ -194,7 +194,7 @@ static const MskCommand commands[] = {
                  {"--notification UUID", "Only the failure of this notification"},
                  {"--host HOST", "Only the failures of this host"},
                  {"--instance INSTANCE", "Only the outages of this instance, by name or UUID"},
-                 {"--project ID", "Only the outages of the instances of this project"},
+                 {"--project PROJECT", "Only the outages of this project, by name or ID"},
                  {"--events", "Add the events of each failure to the JSON"},
                  STORED,
                  {"--format html|text|json",

@@ -268,7 +268,12 @@ msk_status_instances(MskCommandCall *call, GError **error)
     g_auto(MskViewQuery) query = {0};
     g_auto(MskForecastView) self = {0};
 
-    return msk_status_query(call, &query, error) &&
-           msk_forecast_view_read_instances(&query, &self, error) &&
-           print_forecast(call, &self, error);
+    if (!msk_status_query(call, &query, error) ||
+        !msk_forecast_view_read_instances(&query, &self, error)) {
+        return false;
+    }
+    if (msk_command_flag(call, "--json")) {
+        msk_forecast_view_name_projects(&self);
+    }
+    return print_forecast(call, &self, error);
 }

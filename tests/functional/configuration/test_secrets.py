@@ -116,6 +116,20 @@ def test_an_indented_password_below_a_value_that_errors_quote(name):
         assert_hidden({"doctor": text})
 
 
+@pytest.mark.parametrize("value", [
+    f"https://alerts:{MARKER * 30}@127.0.0.1/hook", f"/bin/false https://alerts:{MARKER}'s@[::1]/",
+    f"/bin/false -u alerts:{MARKER} https://127.0.0.1/"], ids=["long", "quote", "user"])
+def test_a_command_line_in_place_of_the_alert_program(value):
+    with ModelNova() as nova, Site(nova) as site:
+        site.services.options["DEFAULT"]["debug"] = "true"
+        site.services.options["alerts"] = {"program": value}
+        engine = site.engine()
+        engine.wait_log("takes no URL and no arguments")
+        log = whole_lines(engine.log)
+        assert "[alerts] program = " in log
+        assert_hidden({"log": log})
+
+
 @pytest.mark.full
 @pytest.mark.plain_build
 @pytest.mark.parametrize("project, name", [("masakari", "engine"),

@@ -151,6 +151,21 @@ def outages(site, **parameters):
             for one in failure["instances"]}
 
 
+def test_a_project_is_found_by_its_name(site):
+    site.nova.projects = {"shop": "Web Shop", "office": "Twin", "other domain": "twin"}
+    assert outages(site, project="web shop") == outages(site, project="shop") != set()
+    status, _, answer = site.ops.call("GET", "outages?project=twin")
+    assert status == 400 and "give its ID" in answer["error"]["message"]
+    listed = json.loads(run_status(site.services, "instances", "--json").stdout)["instances"]
+    assert {(one["project"], one["project_name"]) for one in listed} == {
+        ("shop", "Web Shop"), ("office", "Twin")}
+
+    site.nova.fault("projects", "status", status=403)
+    listed = json.loads(run_status(site.services, "instances", "--json").stdout)["instances"]
+    assert {one["project_name"] for one in listed} == {None}
+    site.nova.projects = {}
+
+
 def test_outages_of_one_tenant(site):
     shop = {("cmp1", WEB, "shop"), ("cmp2", "db", "shop")}
     waiting = {("cmp3", "cache", "shop")}

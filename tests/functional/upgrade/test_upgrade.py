@@ -2,6 +2,7 @@
 """From each release to today's programs, on SQLite; cloud/test_upgrade_mariadb.py has MariaDB.
 kit/upgrades/released.py builds the releases."""
 import itertools
+import json
 import signal
 import subprocess
 
@@ -11,7 +12,9 @@ from fakes.nova import ModelNova
 from kit.host import BUILD, wait_until
 from kit.kvm import guest
 from kit.kvm.engine_site import Site as KvmSite
+from kit.product.forecast import run_status
 from kit.product.monitoring import Monitoring
+from kit.services import Services, free_port
 from kit.upgrades import released, upgrade, upgrade_states
 from kit.upgrades.release_cases import since
 from kit.upgrades.upgrade import MOMENTS, Upgrade
@@ -53,6 +56,29 @@ def test_the_database_opens_whole(release):
     with ModelNova([f"cmp{number}" for number in range(1, 6)]) as nova, \
             Upgrade(nova, release) as site:
         upgrade.check_whole(site)
+
+
+def test_upgrade_check_warns_while_db_sync_is_due(release):
+    with Services() as services:
+        def check(*arguments):
+            return run_status(services, "upgrade", "check", *arguments)
+
+        services.db_sync(build=release)
+        said = check()
+        assert said.returncode == 1 and "| Result: Warning " in said.stdout, said
+        assert len({len(line) for line in said.stdout.splitlines()}) == 1
+        policy, schema = json.loads(check("--json").stdout)["checks"]
+        assert (policy["result"], schema["result"]) == (0, 1) and "db sync" in schema["details"]
+
+        services.db_sync()
+        said = check()
+        assert (said.returncode, said.stdout.count("Result: "), said.stderr) == (0, 1, "")
+
+        services.options["database"]["connection"] = (
+            f"mysql+pymysql://masakari:sesame@127.0.0.1:{free_port()}/masakari")
+        said = check()
+        assert said.returncode == 0 and "schema was not checked" in said.stderr, said
+        assert "sesame" not in said.stderr
 
 
 @since(released.THIRD)
