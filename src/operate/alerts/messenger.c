@@ -25,6 +25,7 @@ struct MskMessenger {
     MskTask *task;
     MskSituation *situation; /* (nullable) */
     int64_t since_us;        /* of its last reading */
+    int64_t forgotten_us;    /* it has forgotten the failures that were settled before */
     MskUnexplained unexplained;
     int64_t n_changes; /* rises with each event and each announcement */
     int64_t changed_mono_us;
@@ -98,8 +99,22 @@ suspect_power_cut(const MskMessenger *self, const MskIncidentView *incident, int
     return true;
 }
 
+static void
+add_untold(GHashTable *untold, const MskIncidentFacts *facts)
+{
+    for (unsigned i = 0; i < facts->parts->len; i++) {
+        const MskIncidentPart *part = &g_array_index(facts->parts, MskIncidentPart, i);
+
+        if (part->news != MSK_NO_NEWS) {
+            g_hash_table_add(untold, (void *) (uintptr_t) part->entry); /* a key */
+        }
+    }
+}
+
+/* @untold: (inout) gets the entries of the history that have news. */
 static bool
-announce_incidents(const MskMessenger *self, const MskAnnounced *announced, GError **error)
+announce_incidents(const MskMessenger *self, const MskAnnounced *announced, GHashTable *untold,
+                   GError **error)
 {
     json_auto_t *memories = json_array();
     json_auto_t *messages = json_array();
@@ -125,6 +140,7 @@ announce_incidents(const MskMessenger *self, const MskAnnounced *announced, GErr
                           msk_incident_message_new(incident, &facts, kind, id, self->console_url));
         }
         msk_json_push(memories, msk_incident_memory_json(&memory));
+        add_untold(untold, &facts);
     }
     return json_equal(memories, announced->incidents) ||
            msk_store_announce(self->store, announced->version, memories, messages, error) !=
@@ -149,9 +165,27 @@ read_situation(MskMessenger *self, const MskAnnounced *announced, GError **error
         msk_situation_free(self->situation);
         self->situation = msk_situation_new();
         self->situation->is_brief = true;
+        self->forgotten_us = 0;
     }
     self->since_us = since_us;
     return msk_situation_read(self->situation, self->store, since_us, error);
+}
+
+/* Otherwise each round would cost more for as long as one incident stays open. */
+static void
+forget_old_failures(MskMessenger *self, int64_t now_us, GHashTable *untold)
+{
+    /* In steps of an hour, so that most rounds have nothing to do. */
+    int64_t before_us = now_us - now_us % G_TIME_SPAN_HOUR - MSK_OLD_PART_S * G_TIME_SPAN_SECOND;
+
+    if (before_us == self->forgotten_us) {
+        return;
+    }
+    unsigned n = msk_situation_forget(self->situation, before_us, untold);
+
+    self->forgotten_us = before_us;
+    log_debug("The incidents keep %u events, and have forgotten %u",
+              self->situation->history->events->len, n);
 }
 
 /* What was announced is read first. So a situation that is older than another engine's message
@@ -174,13 +208,17 @@ run_round(MskMessenger *self, GError **error)
         now_mono_us - self->derived_mono_us < IDLE_US) {
         return true;
     }
-    if (!read_situation(self, &announced, error) || !announce_incidents(self, &announced, error)) {
+    g_autoptr(GHashTable) untold = g_hash_table_new(NULL, NULL);
+
+    if (!read_situation(self, &announced, error) ||
+        !announce_incidents(self, &announced, untold, error)) {
         return false;
     }
     g_autoptr(GPtrArray) findings =
         msk_unexplained_take(&self->unexplained, self->situation, now_mono_us);
 
     self->derived_mono_us = now_mono_us;
+    forget_old_failures(self, announced.now_us, untold);
     return findings->len == 0 ||
            msk_store_findings_announce(self->store, findings, error) == MSK_STORE_DONE;
 }

@@ -88,7 +88,7 @@ part_at(const MskIncidentFacts *facts, unsigned i)
 }
 
 static MskPartNews
-news_of(const MskIncidentPart *part, Told told)
+news_of(const MskIncidentPart *part, Told told, int64_t now_s)
 {
     bool was_open = told.exists && told.end_s == 0;
 
@@ -105,7 +105,8 @@ news_of(const MskIncidentPart *part, Told told)
     if (was_open) {
         return MSK_NEWS_OF_END;
     }
-    if (part->is_harmless || part->end_s <= told.end_s) {
+    /* An engine that has just started sees the old parts once, which the others have forgotten. */
+    if (part->is_harmless || part->end_s <= MAX(told.end_s, now_s - MSK_OLD_PART_S)) {
         return MSK_NO_NEWS;
     }
     /* A quick restart is told only by its end. */
@@ -150,7 +151,7 @@ find_news(MskIncidentMemory *memory, MskIncidentFacts *facts, int64_t now_s)
         Told told = recall(memory, part);
         bool is_of_instance = part->kind == MSK_PART_INSTANCE;
 
-        part->news = news_of(part, told);
+        part->news = news_of(part, told, now_s);
         has_news |= part->news != MSK_NO_NEWS;
         has_host |= part->news == MSK_NEWS_OF_FAILURE && !is_of_instance;
         has_instance |= part->news == MSK_NEWS_OF_FAILURE && is_of_instance;

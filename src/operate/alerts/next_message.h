@@ -13,6 +13,9 @@
 
 #include "operate/alerts/incident_parts.h"
 
+/* A part that ended this long ago is news only if it was last told as open. */
+#define MSK_OLD_PART_S 86400
+
 /* The numbers are stored. */
 typedef enum {
     MSK_NO_MESSAGE,

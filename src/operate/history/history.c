@@ -252,6 +252,31 @@ msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t un
     return true;
 }
 
+unsigned
+msk_history_forget(MskHistory *self, int64_t before_us, GHashTable *kept)
+{
+    g_autoptr(GHashTable) needed = g_hash_table_new(NULL, NULL);
+    g_autoptr(GPtrArray) all = self->events;
+
+    for (unsigned i = 0; i < self->entries->len; i++) {
+        const MskHistoryEntry *entry = g_ptr_array_index(self->entries, i);
+
+        for (unsigned k = 0; k < entry->events->len && g_hash_table_contains(kept, entry); k++) {
+            g_hash_table_add(needed, g_ptr_array_index(entry->events, k));
+        }
+    }
+    g_ptr_array_set_size(self->entries, 0);
+    self->events = g_ptr_array_new_with_free_func((GDestroyNotify) msk_event_free);
+    for (unsigned i = 0; i < all->len; i++) {
+        const MskEvent *event = g_ptr_array_index(all, i);
+
+        if (event->at_us >= before_us || g_hash_table_contains(needed, event)) {
+            g_ptr_array_add(self->events, g_steal_pointer(&all->pdata[i]));
+        }
+    }
+    return all->len - self->events->len;
+}
+
 MskHistory *
 msk_history_new(void)
 {

@@ -153,6 +153,11 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC(MskHistory, msk_history_free)
 bool msk_history_read(MskHistory *self, MskStore *store, int64_t since_us, int64_t until_us,
                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
+/** msk_history_forget: frees the entries, and the events before @before_us. Further reads do
+ *  without them. @kept: a set of the entries whose events stay.
+ *  Returns: the number of events that it has freed. */
+unsigned msk_history_forget(MskHistory *self, int64_t before_us, GHashTable *kept);
+
 /** msk_history_read_engines: updates only n_engines, n_unclaimed and the findings. */
 bool msk_history_read_engines(MskHistory *self, MskStore *store,
                               GError **error) G_GNUC_WARN_UNUSED_RESULT;

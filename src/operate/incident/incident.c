@@ -10,6 +10,15 @@
 #define GAP_US           (60 * G_TIME_SPAN_SECOND) /* failures this close are one incident */
 #define MAX_SINGLE_READS 20u /* of records; beyond that, all are read at once */
 
+/* One failure, for as long as it draws others into its incident. */
+typedef struct {
+    char *host_uuid;        /* (nullable) NULL for the failures that were forgotten */
+    MskHistoryEntry *entry; /* (nullable) NULL if only the host's record still knows of it */
+    int64_t start_us;
+    int64_t end_us;
+    bool is_current;
+} Span;
+
 static void
 free_host(void *data)
 {
@@ -49,6 +58,7 @@ msk_situation_new(void)
 
     self->incidents = g_ptr_array_new_with_free_func(free_incident);
     self->history = msk_history_new();
+    self->forgotten = g_array_new(FALSE, FALSE, sizeof(Span));
     self->records =
         g_hash_table_new_full(g_str_hash, g_str_equal, NULL, (GDestroyNotify) msk_host_record_free);
     return self;
@@ -60,6 +70,7 @@ msk_situation_free(MskSituation *self)
     if (self != NULL) {
         g_ptr_array_unref(self->incidents);
         g_hash_table_unref(self->records);
+        g_array_unref(self->forgotten);
         msk_instance_names_free(self->names);
         msk_history_free(self->history);
         g_free(self);
@@ -147,15 +158,6 @@ read_hosts(MskSituation *self, const MskHistory *history, MskStore *store, GErro
 
 /* ---- grouping ---------------------------------------------------------------------------- */
 
-/* One failure, for as long as it draws others into its incident. */
-typedef struct {
-    char *host_uuid;
-    MskHistoryEntry *entry; /* (nullable) NULL if only the host's record still knows of it */
-    int64_t start_us;
-    int64_t end_us;
-    bool is_current;
-} Span;
-
 /* The failure of a host can be older than the history, because a repair can take weeks.
  * @known: (inout) the uuids of the hosts that have a current span. */
 static void
@@ -173,7 +175,7 @@ add_old_failure(GArray *spans, GHashTable *known, const MskHostRecord *record)
 static GArray *
 list_spans(const MskSituation *self, const MskHistory *history)
 {
-    GArray *spans = g_array_new(FALSE, FALSE, sizeof(Span));
+    GArray *spans = g_array_copy(self->forgotten);
     g_autoptr(GHashTable) known = g_hash_table_new(g_str_hash, g_str_equal);
 
     for (unsigned i = 0; i < history->entries->len; i++) {
@@ -299,10 +301,20 @@ group_failures(MskSituation *self, const MskHistory *history)
             incident = add_incident(self, span->start_us);
             g_hash_table_remove_all(hosts);
         }
+        if (span->host_uuid == NULL) {
+            incident->forgotten_us = MAX(incident->forgotten_us, span->end_us);
+            incident->end_us = MAX(incident->end_us, span->end_us);
+            continue;
+        }
         if (!g_hash_table_contains(hosts, span->host_uuid)) {
             g_hash_table_insert(hosts, span->host_uuid, add_host(self, incident, span));
         }
         add_span(incident, g_hash_table_lookup(hosts, span->host_uuid), span);
+    }
+    for (unsigned i = self->incidents->len; i > 0; i--) {
+        if (((const MskIncidentView *) self->incidents->pdata[i - 1])->hosts->len == 0) {
+            g_ptr_array_remove_index(self->incidents, i - 1); /* all of it was forgotten */
+        }
     }
 }
 
@@ -440,6 +452,69 @@ msk_situation_read(MskSituation *self, MskStore *store, int64_t since_us, GError
     g_ptr_array_set_size(self->incidents, 0);
     return msk_history_read(self->history, store, since_us, 0, error) &&
            msk_situation_derive(self, self->history, store, error);
+}
+
+/* ---- forgetting -------------------------------------------------------------------------- */
+
+static bool
+is_settled(const MskIncidentHost *host, const MskHistoryEntry *entry, const MskDownList *down,
+           int64_t before_us)
+{
+    const MskEvent *last =
+        entry->events->len > 0 ? g_ptr_array_index(entry->events, entry->events->len - 1) : NULL;
+    bool is_over = entry->end_us != 0 && entry->end_us < before_us &&
+                   (last == NULL || last->at_us < before_us) &&
+                   (entry != host->entry || host->state == MSK_CLOSED);
+
+    for (unsigned i = 0; is_over && i < entry->outages->len; i++) {
+        const MskOutage *outage = g_ptr_array_index(entry->outages, i);
+
+        is_over = outage->has_successor || outage->state != MSK_OUTAGE_IS_LEFT_DOWN ||
+                  msk_down_list_find(down, outage->uuid) == NULL;
+    }
+    return is_over;
+}
+
+/* @kept: (inout) gets the entries that stay. Returns: the period of all that is forgotten. */
+static Span
+sort_out(const MskSituation *self, const MskIncidentView *incident, int64_t before_us,
+         GHashTable *spared, GHashTable *kept)
+{
+    Span forgotten = {.start_us = incident->start_us, .end_us = incident->forgotten_us};
+
+    for (unsigned i = 0; i < incident->hosts->len; i++) {
+        const MskIncidentHost *host = g_ptr_array_index(incident->hosts, i);
+
+        for (unsigned k = 0; k < host->entries->len; k++) {
+            MskHistoryEntry *entry = g_ptr_array_index(host->entries, k);
+
+            if (g_hash_table_contains(spared, entry) ||
+                !is_settled(host, entry, self->history->down, before_us)) {
+                g_hash_table_add(kept, entry);
+            } else {
+                forgotten.end_us = MAX(forgotten.end_us, entry->end_us);
+            }
+        }
+    }
+    return forgotten;
+}
+
+unsigned
+msk_situation_forget(MskSituation *self, int64_t before_us, GHashTable *spared)
+{
+    g_autoptr(GHashTable) kept = g_hash_table_new(NULL, NULL);
+
+    g_array_set_size(self->forgotten, 0);
+    for (unsigned i = 0; i < self->incidents->len; i++) {
+        Span forgotten =
+            sort_out(self, g_ptr_array_index(self->incidents, i), before_us, spared, kept);
+
+        if (forgotten.end_us != 0) {
+            g_array_append_val(self->forgotten, forgotten);
+        }
+    }
+    g_ptr_array_set_size(self->incidents, 0);
+    return msk_history_forget(self->history, before_us, kept);
 }
 
 /* ---- finding ----------------------------------------------------------------------------- */

@@ -119,6 +119,7 @@ typedef struct {
     char *title;
     int64_t start_us;
     int64_t end_us;       /* 0 while anything waits for the engine */
+    int64_t forgotten_us; /* the last end among its failures that were forgotten; or 0 */
     GPtrArray *hosts;     /* MskIncidentHost, the most urgent first */
     GPtrArray *instances; /* those of the hosts, in the order of their states */
     MskIncidentCounts counts;
@@ -135,6 +136,7 @@ typedef struct {
     MskHistory *history;
     MskInstanceNames *names; /* (nullable) */
     GHashTable *records;     /* a host's uuid to its MskHostRecord */
+    GArray *forgotten;       /* the periods that forgotten failures still hold together */
 } MskSituation;
 
 MskSituation *msk_situation_new(void);
@@ -150,6 +152,16 @@ bool msk_situation_read(MskSituation *self, MskStore *store, int64_t since_us,
  */
 bool msk_situation_derive(MskSituation *self, const MskHistory *history, MskStore *store,
                           GError **error) G_GNUC_WARN_UNUSED_RESULT;
+
+/**
+ * msk_situation_forget: an incident that is open for weeks draws in all later failures. This frees
+ * the incidents, and keeps further reads from going through those failures again that were settled
+ * before @before_us. Each incident keeps its start, and stays one.
+ * @spared: a set of entries that stay in any case.
+ *
+ * Returns: the number of events that it has freed.
+ */
+unsigned msk_situation_forget(MskSituation *self, int64_t before_us, GHashTable *spared);
 
 /** msk_incident_id_parse: @ret_us: (out) the time that it names. Returns: false for other text. */
 bool msk_incident_id_parse(const char *id, int64_t *ret_us);

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """[alerts] incidents. src/operate/alerts/test-next_message.c has the cases that need minutes."""
+import re
+
 import pytest
 
 from fakes.nova import ModelNova
@@ -8,6 +10,7 @@ from kit.host import wait_until
 from kit.product.alert_examples import ADDRESSES, install, run
 from kit.product.commands import done
 from kit.product.findings import check_in, watch
+from kit.product.old_incident import DAY_S, OldIncident
 from kit.product.pager import Pager, hold_dead_host, open_findings
 from kit.product.recovery_site import Site
 
@@ -84,3 +87,29 @@ def test_a_crash_is_told_by_name_and_the_name_stays_text(pager):
     assert all(line.isprintable() for line in ended["lines"])
     assert ended["url"].startswith("http://127.0.0.1:") and "/console/#/" in ended["url"]
     assert {one["event"] for one in pager.all()} <= {"incident_began", "incident_ended"}
+
+
+def test_an_incident_of_60_days_keeps_its_id_and_not_the_crashes_since(pager):
+    """Each round of the engine goes through the events that it keeps."""
+    services = pager.site.services
+    services.options["DEFAULT"]["debug"] = "true"
+    engine, = pager.engines()
+    crashed = pager.restart("db1")
+    hold_dead_host(pager)
+    held = pager.first(needs_operator=True)
+    before = pager.all()
+    assert engine.stop() == 0
+
+    # Three crashes that follow each other within a minute were the beginning.
+    incident, age_s = OldIncident(services, crashed), 60 * DAY_S
+    ages_s = [age_s + 150, age_s + 100, age_s + 50, *range(2 * DAY_S, age_s, 3600)]
+    incident.age(age_s, ages_s, lead_s=150)
+    said = pager.site.engine().wait_log("The incidents keep")[0]
+    kept, forgotten = map(int, re.findall(r"\d+", said.partition("The incidents keep")[2]))
+    assert kept <= len(incident.events) and forgotten >= len(ages_s) * len(incident.crash)
+
+    done(services, "recovery resume")
+    ended = wait_until(lambda: pager.read()[len(before):], 120, "a further message", 0.2)[0]
+    assert ended["event"] == "incident_ended"
+    assert int(ended["incident"]) == int(held["incident"]) - age_s - 150
+    assert "2 instances running again" in ended["summary"]
