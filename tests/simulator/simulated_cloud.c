@@ -2274,6 +2274,13 @@ free_compute(MskCompute *self)
     g_free(self);
 }
 
+static GHashTable *
+list_projects(G_GNUC_UNUSED MskCompute *compute, G_GNUC_UNUSED int64_t timeout_us,
+              G_GNUC_UNUSED GError **error)
+{
+    return g_hash_table_new(g_str_hash, g_str_equal);
+}
+
 MskCompute *
 sim_compute_new(void)
 {
@@ -2305,6 +2312,7 @@ sim_compute_new(void)
         .find_trait = find_trait,
         .list_allocated = list_allocated,
         .set_aggregate_host = set_aggregate_host,
+        .list_projects = list_projects,
     };
     static const MskComputeDriver driver = {
         .name = "nova",
