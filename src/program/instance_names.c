@@ -11,13 +11,13 @@
 
 #include <string.h>
 
-#define UUID_LENGTH       36
-#define PROJECT_ID_LENGTH 32
-#define UUID_BYTES        "0123456789abcdef-"
-#define MAX_TYPOS         2
-#define ROUND_US          (INT64_C(60) * G_USEC_PER_SEC) /* for `watch`, which runs for long */
-#define MAX_ASKED         100                            /* hosts in one round */
-#define MAX_WAIT_US       (INT64_C(5) * G_USEC_PER_SEC) /* of one round, unless a single query hangs */
+#define UUID_LENGTH 36
+#define ID_LENGTH   32 /* of a project */
+#define UUID_BYTES  "0123456789abcdef-"
+#define MAX_TYPOS   2
+#define ROUND_US    (INT64_C(60) * G_USEC_PER_SEC) /* for `watch`, which runs for long */
+#define MAX_ASKED   100                            /* hosts in one round */
+#define MAX_WAIT_US (INT64_C(5) * G_USEC_PER_SEC)  /* of one round, unless a single query hangs */
 
 struct MskInstanceNames {
     MskConfig *config; /* (nullable) */
@@ -171,8 +171,7 @@ msk_instance_names_project(const MskInstanceNames *self, const char *uuid)
 char *
 msk_instance_names_find_project(MskInstanceNames *self, const char *wanted, GError **error)
 {
-    bool is_id =
-        strlen(wanted) == PROJECT_ID_LENGTH && strspn(wanted, UUID_BYTES) == PROJECT_ID_LENGTH;
+    bool is_id = strlen(wanted) == ID_LENGTH && strspn(wanted, UUID_BYTES) == ID_LENGTH;
 
     if (!is_id && self->config != NULL && self->opened == NULL) {
         self->opened = msk_operator_context_new(self->config, self->store, NULL, NULL);
