@@ -149,6 +149,15 @@ left_instance(const MskIncidentInstance *one, const MskDownList *list)
                              g_strcmp0(one->outcome, msk_fate_name(MSK_FATE_RECOVERED)) == 0};
 }
 
+/* In this incident. Instances can also be away because of a drain, or of an earlier failure. */
+static bool
+was_evacuated(const MskIncidentHost *self)
+{
+    const MskHostRecord *record = self->record;
+
+    return msk_to_wall(record->evacuating_at, record->ahead_us).wall_us >= self->since_us;
+}
+
 /* @origins: (element-type MskOrigin) */
 static GPtrArray *
 list_steps(const MskIncidentHost *self, MskStepFacts facts, const GPtrArray *origins,
@@ -175,7 +184,9 @@ list_steps(const MskIncidentHost *self, MskStepFacts facts, const GPtrArray *ori
             g_array_append_val(left, instance);
         }
     }
-    for (unsigned i = 0; i < origins->len; i++) {
+    bool offers_move = self->record->state != MSK_HOST_IN_SERVICE || was_evacuated(self);
+
+    for (unsigned i = 0; offers_move && i < origins->len; i++) {
         const MskOrigin *one = g_ptr_array_index(origins, i);
 
         add_name(away, one->place != NULL, one->name != NULL ? one->name : one->instance_uuid);
@@ -331,11 +342,7 @@ awaits_repair(const MskIncidentHost *self, const MskHostOverview *overview)
         !msk_host_is_alive(record)) {
         return !record->wish.maintenance;
     }
-    /* Instances can also be away because of a drain. */
-    bool was_evacuated =
-        msk_to_wall(record->evacuating_at, record->ahead_us).wall_us >= self->since_us;
-
-    return was_evacuated && msk_age_us(record->since, overview->now) < MOVE_BACK_US &&
+    return was_evacuated(self) && msk_age_us(record->since, overview->now) < MOVE_BACK_US &&
            (self->steps->len > 0 ||
             msk_work_find(overview->work, MSK_WORK_MOVE_BACK, self->uuid) != NULL);
 }

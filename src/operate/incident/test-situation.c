@@ -515,6 +515,20 @@ test_a_repair_outlasts_the_history(Site *self, G_GNUC_UNUSED const void *data)
 }
 
 static void
+test_a_false_alarm_offers_no_move_back(Site *self, G_GNUC_UNUSED const void *data)
+{
+    evacuate_web(self);
+    enter(self, self->h1, (Stage){.state = MSK_HOST_DOWN});
+    enter(self, self->h1, (Stage){.state = MSK_HOST_IN_SERVICE});
+    run_sql(self, "UPDATE masakari_c_events SET happened_at = happened_at - " A_WEEK);
+
+    enter(self, self->h1, (Stage){.state = MSK_HOST_FENCING});
+    enter(self, self->h1, (Stage){.state = MSK_HOST_IN_SERVICE});
+    self->query.all = true;
+    expect_incident(self, "hosts.0.steps", "[]");
+}
+
+static void
 test_parking_closes_an_incident(Site *self, G_GNUC_UNUSED const void *data)
 {
     evacuate_web(self);
@@ -672,6 +686,7 @@ main(int argc, char **argv)
     ADD(a_storm_is_one_incident);
     ADD(the_boot_of_an_evacuated_host_is_no_outage);
     ADD(a_repair_outlasts_the_history);
+    ADD(a_false_alarm_offers_no_move_back);
     ADD(parking_closes_an_incident);
     ADD(an_undecided_instance_needs_an_operator);
     ADD(a_name_does_not_fill_the_title);
