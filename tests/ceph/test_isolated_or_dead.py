@@ -47,12 +47,6 @@ def messages_until_the_end(pager, first):
     return pager.read()[first:]
 
 
-def has_open_incident(pager):
-    last = {each["incident"]: each["event"] for each in pager.read()
-            if each["event"].startswith("incident_")}
-    return set(last.values()) - {"incident_ended"}
-
-
 def calls(messages):
     return [each for each in messages if each["level"] in ("problem", "critical")]
 
@@ -129,7 +123,7 @@ def test_with_nova():
                          both_power_cords_are_pulled, all_networks_are_cut_and_come_back):
                 with Instance(chain, case.__name__, HOST) as instance:
                     chain.wait_armed()
-                    wait_for(lambda: not has_open_incident(chain.pager), "the last incident to end")
+                    wait_for(lambda: not chain.pager.has_open_incident(), "the incident to end")
                     print(time.strftime("%T"), case.__name__)
                     case(chain, instance)
                 if not chain.cluster.is_on(HOST):

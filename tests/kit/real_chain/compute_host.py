@@ -64,7 +64,7 @@ class ComputeHost:
         self.dir = directory
         self.programs: dict[str, Process] = {}
         self.nova_options: dict[str, dict[str, object]] = {}  # added to those of nova-compute
-        self.monitor_options: dict[str, dict[str, object]] = {}  # whole sections
+        self.monitor_options: dict[str, dict[str, object]] = {}  # added to those of the monitor
         self.build = BUILD  # of the instance monitor
         self._cluster = cluster
         self._control = control
@@ -194,6 +194,7 @@ class ComputeHost:
     def _monitor(self) -> Process:
         services = Services(self.dir, host=self.node)
         services.monitor_options["api"] = self._control.monitor_api
-        services.monitor_options.update(self.monitor_options)
+        for section, values in self.monitor_options.items():
+            services.monitor_options.setdefault(section, {}).update(values)
         del services.monitor_options["DEFAULT"]["debug"]
         return services.monitor(build=self.build)

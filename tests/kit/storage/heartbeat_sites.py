@@ -48,6 +48,12 @@ class Messages:
         """All so far."""
         return [json.loads(line) for line in whole_lines(self._file).splitlines()]
 
+    def has_open_incident(self) -> bool:
+        """Whether the end of an incident is still to be told."""
+        last = {each["incident"]: each["event"] for each in self.read()
+                if each["event"].startswith("incident_")}
+        return bool(set(last.values()) - {"incident_ended"})
+
 
 def shown(services: Services, name: str) -> dict[str, typing.Any]:
     """A host, as masakari-status shows it."""
