@@ -51,6 +51,12 @@ static const MskOption options[] = {
      .help = "The Ceph user, without 'client.', for the pools in 'probes', and for those whose "
              "secret libvirt keeps private. The monitor must be able to read its keyring."},
     {.group = "storage",
+     .name = "ceph_keyring",
+     .type = MSK_OPTION_STRING,
+     .own = true,
+     .help = "The keyring of ceph_user, such as a copy that the monitor may read. By default Ceph "
+             "looks for it in /etc/ceph, or where ceph_conf says."},
+    {.group = "storage",
      .name = "write_probe",
      .type = MSK_OPTION_STRING,
      .own = true,

@@ -222,6 +222,7 @@ msk_probe_connect(const json_t *input, size_t way, GError **error)
     const MskRadosAccess access = {.conf = text_of(input, is_by_conf ? "own_conf" : "conf"),
                                    .monitors = is_by_conf ? NULL : monitors,
                                    .user = text_of(input, "user"),
+                                   .keyring = text_of(input, "keyring"),
                                    .key = text_of(input, "key")};
 
     return msk_rados_connect(&access, error);

@@ -7,7 +7,7 @@
  * standard input, so that no key is on a command line, and prints one line for each probe.
  *
  *   input   {"kind": "rbd", "dir" or "block", "path": s, "write": s, "of_domain": b,
- *            "namespace": s, "conf": s, "monitors": [s], "user": s, "key": s}
+ *            "namespace": s, "conf": s, "monitors": [s], "user": s, "key": s, "keyring": s}
  *           All but the first two are optional. The lists of monitors are tried in turn, and an
  *           empty one stands for those of the file "own_conf", or of Ceph's default one.
  *   a line  the "storages" of store/records/storage_report.h, with one entry

@@ -110,6 +110,7 @@ add_listed_pool(const Map *self, const char *subject)
     set_text(input, "namespace", parts[1]);
     set_text(input, "conf", self->setup->ceph_conf);
     set_text(input, "user", self->setup->ceph_user);
+    set_text(input, "keyring", self->setup->ceph_keyring);
     g_autofree char *name = add_storage(self->storages, "rbd", subject, input);
     json_t *taken = json_object_get(self->storages, name);
 
@@ -168,6 +169,7 @@ add_pool(const Map *self, const MskDomainDisk *disk)
     set_text(input, "namespace", disk->space);
     set_text(input, "conf", lacks_key && setup->ceph_conf != NULL ? setup->ceph_conf : disk->conf);
     set_text(input, "user", is_own_user ? setup->ceph_user : disk->user);
+    set_text(input, "keyring", lacks_key ? setup->ceph_keyring : NULL);
     set_text(input, "key", disk->key);
     (void) json_object_set_new(input, "of_domain", json_boolean(!is_own_user)); /* needs memory */
     char *name = add_storage(self->storages, "rbd", subject, input);

@@ -14,6 +14,7 @@ typedef struct {
     const char *const *listed; /* [storage] probes */
     const char *ceph_conf;     /* (nullable) */
     const char *ceph_user;     /* (nullable) */
+    const char *ceph_keyring;  /* (nullable) */
     const char *write_name;    /* (nullable) of this host's object or file */
     char *const *mounts;       /* see system/mounts.h */
     const json_t *before;      /* (nullable) the last map; after a start only its "directories" */

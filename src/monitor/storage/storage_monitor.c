@@ -251,6 +251,7 @@ follow_domains(MskStorageMonitor *self, bool was_in_doubt)
     const MskStorageSetup setup = {msk_config_list(self->config, "storage", "probes"),
                                    option(self, "ceph_conf"),
                                    option(self, "ceph_user"),
+                                   option(self, "ceph_keyring"),
                                    write_name,
                                    mounts,
                                    self->map != NULL ? self->map : self->remembered,
