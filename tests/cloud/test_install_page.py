@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The commands of docs/install/openstack.md and docs/operate/testing-recovery.md, as they stand,
-against real MariaDB, RabbitMQ, Keystone and Nova.
+"""The commands of docs/install/openstack.md, trial.md and docs/operate/testing-recovery.md, as they
+stand, against real MariaDB, RabbitMQ, Keystone and Nova.
 
 They run in a mount namespace with its own /etc and /var/lib. apt-get, systemctl and the fence agent
-are stand-ins there; tests/packages covers the packages and their units. The page's Corosync step is
-in tests/cluster/test_install_page_corosync.py.
+are stand-ins there; tests/packages covers the packages and their units. The page's Ceph step is in
+tests/ceph/test_install_page_ceph.py.
 """
 import re
 import shlex
@@ -12,17 +12,21 @@ import subprocess
 
 import pytest
 
+from fakes.receivers import MailServer
 from kit.daemon import SYSTEM_PATH
-from kit.host import BUILD, environment, wait_until
+from kit.host import BUILD, ROOT, environment, wait_until
 from kit.keystone import REGION
-from kit.product.pages import shell_blocks
+from kit.product.pages import code_blocks, shell_blocks
 from kit.python_twin import KeystoneRest
 from kit.servers import rabbitmq
 from kit.services import free_port
 
 PAGE = "install/openstack.md"
 TESTING = "operate/testing-recovery.md"
+TRIAL = "install/trial.md"
 HOST = "cmp1"
+STATUS = "runuser -u masakari -- masakari-status"
+BMC_PASS = "pa$s #4%"
 
 PREPARE = f"""
 hostname {HOST}
@@ -36,18 +40,35 @@ mkdir /var/lib/bin
 for name in api engine instancemonitor manage status; do
     install -m 0755 {BUILD}/src/cmd/masakari-$name /var/lib/bin
 done
+mkdir /var/lib/share /var/lib/work
+mount -t overlay overlay -o lowerdir=/usr/share,upperdir=/var/lib/share,workdir=/var/lib/work \\
+    /usr/share
+install -D -m 0755 {ROOT}/deploy/examples/alerts/mail /usr/share/masakari-c/alerts/mail
 """
-# Nothing here has Corosync, so the host monitor is not started.
 STAND_INS = {
     "apt-get": "",
     "mariadb": 'exec /usr/bin/mariadb --no-defaults -uroot -S "$DB_SOCKET"',
     "rabbitmqctl": f'exec env $RABBIT_ENV {rabbitmq.CTL} "$@"',
-    "fence_ipmilan": "grep -qx action=status",
-    "systemctl": """[ "$1" = start ] || exit 0
+    "fence_ipmilan": f"""input=$(cat)
+for line in action=status 'ip=cmp.*-bmc.invalid' 'password={BMC_PASS}'; do
+    printf '%s\\n' "$input" | grep -qx "$line"
+done""",
+    "systemctl": """verb=$1
 shift
 for unit; do
-    [ "$unit" != masakari-hostmonitor ] || continue
-    runuser -u masakari -- "$unit" >"$LOGS/$unit.log" 2>&1 &
+    if [ -e "$LOGS/$unit.pid" ]; then
+        kill "$(cat "$LOGS/$unit.pid")"
+        rm "$LOGS/$unit.pid"
+        flock "$LOGS/$unit.lock" true
+    fi
+    [ "$verb" != stop ] || continue
+    : >"$LOGS/$unit.log"
+    (
+        exec 9>"$LOGS/$unit.lock"
+        flock 9
+        exec setpriv --reuid=masakari --regid=masakari --init-groups "$unit"
+    ) >"$LOGS/$unit.log" 2>&1 &
+    echo $! >"$LOGS/$unit.pid"
     until grep -q 'is ready' "$LOGS/$unit.log"; do kill -0 $!; sleep 0.1; done
 done""",
 }
@@ -66,15 +87,24 @@ def fixture_port():
     return free_port()
 
 
+@pytest.fixture(name="mail_server")
+def fixture_mail_server():
+    with MailServer() as server:
+        yield server
+
+
 @pytest.fixture(name="shell")
-def fixture_shell(cloud, port, tmp_path):
+def fixture_shell(cloud, port, mail_server, tmp_path):
     """shell(script, **variables): runs it with the variables of the page's first step set."""
     variables = {
-        "KEYSTONE_URL": cloud.keystone.base, "REGION": REGION, "API_ADDRESS": "127.0.0.1",
-        "API_URL": f"http://127.0.0.1:{port}", "DB_HOST": f"127.0.0.1:{cloud.mariadb.port}",
-        "RABBIT_HOST": f"127.0.0.1:{cloud.rabbitmq.port}", "COMPUTES": " ".join(cloud.nova.hosts),
-        "MONITOR_PASS": "pass0", "SERVICE_PASS": "pass1", "DB_PASS": "pass2",
-        "RABBIT_PASS": "pass3", "BMC_PASS": "pass4"}
+        "KEYSTONE_URL": cloud.keystone.base, "REGION": REGION, "MONITOR_PASS": "pass0",
+        "API_ADDRESS": "127.0.0.1", "API_URL": f"http://127.0.0.1:{port}",
+        "DB_HOST": f"127.0.0.1:{cloud.mariadb.port}",
+        "RABBIT_HOST": f"127.0.0.1:{cloud.rabbitmq.port}", "SERVICE_PASS": "pass1",
+        "DB_PASS": "pass2", "RABBIT_PASS": "pass3", "BMC_ADDRESS": "{short}-bmc.invalid",
+        "BMC_USER": "admin", "BMC_PASS": BMC_PASS, "SHARED_DISKS": "false",
+        "MAIL_TO": "operators@example.org", "MAIL_FROM": "masakari@example.org",
+        "MAIL_SERVER": "127.0.0.1", "MAIL_PORT": str(mail_server.port), "CEPH_MAY_FENCE": "true"}
     assert list(variables) == re.findall(r"(?m)^(\w+)=", shell_blocks(PAGE, "1.")[0])
     env = environment(
         **variables, **cloud.keystone.openrc(), PATH=f"/var/lib/bin:{SYSTEM_PATH}",
@@ -115,19 +145,21 @@ def fixture_shell(cloud, port, tmp_path):
             cloud.mariadb.sql("DROP DATABASE IF EXISTS masakari; DROP USER IF EXISTS masakari")
 
 
-def test_installation_by_hand_recovers_an_instance(cloud, shell, port):
+def test_installation_by_hand_recovers_an_instance(cloud, shell, port, mail_server):
     instance = cloud.nova.boot("by-hand", HOST)
     try:
-        for step in ("2.", "3.", "4.", "5.", "6.", "8."):
+        for step in ("2.", "3.", "4.", "5.", "6.", "7."):
             for block in shell_blocks(PAGE, step):
                 shell(block)
         assert re.findall(r"pass\d", shell("cat /etc/masakarimonitors/*")) == ["pass0"]
         # Its other subjects, such as room, depend on what earlier tests left in the cloud.
         doctor = shell(shell_blocks(PAGE, "9.")[0].rstrip() + " || true")
-        for subject in ("database", "engine", "broker", "Keystone", "Nova"):
+        for subject in ("database", "engine", "broker", "Keystone", "Nova", "defaults"):
             assert re.search(rf"(?m)^OK +{subject}:", doctor), doctor
         assert re.search(r"(?m)^(OK|SKIPPED) +fencing:", doctor), doctor
         assert not re.search(r"PROBLEM +(permissions|names|fencing)", doctor), doctor
+        assert "those of release 0.7 apply" in doctor
+        assert any("A test" in mail.message["Subject"] for mail in mail_server.mails)
 
         # The page asks for an instance that has been running for over a minute.
         cloud.mariadb.sql("UPDATE instance_actions SET start_time = start_time - INTERVAL 1 HOUR,"
@@ -141,5 +173,33 @@ def test_installation_by_hand_recovers_an_instance(cloud, shell, port):
                    "the notification to finish", 0.2)
         actions = cloud.nova.call("GET", f"/servers/{instance}/os-instance-actions")
         assert {"stop", "start"} <= {one["action"] for one in actions["instanceActions"]}
+        wait_until(lambda: any("by-hand" in mail.message.get_content()
+                               for mail in mail_server.mails), 120, "the engine's mail", 0.2)
     finally:
         cloud.nova.delete(instance)
+
+
+def test_the_way_from_an_observer_leaves_no_fencing_off(shell):
+    """The observer has no fence devices, and the original defaults with a dry run."""
+    control, = shell_blocks(PAGE, "5.")
+    observing, = code_blocks(TRIAL, "2.", "ini")
+    sqlite = re.search(r"(?m)^connection = .*", observing)[0]
+    shell(shell_blocks(PAGE, "3.")[0])
+    trial = re.sub(r"(?m)^(defaults|transport_url|connection) = .*\n", "",
+                   control.partition("[host_failure]")[0])
+    shell(f"cd /var/lib\n{trial}{observing}[host_failure]\ndry_run = true\nEOF\n"
+          "mv /etc/masakari/masakari.conf .\n" + "".join(shell_blocks(TRIAL, "2."))
+          .replace("runuser -u masakari -- masakari-manage observer import\n", ""),
+          OS_DEFAULT__OBSERVER_LISTEN_PORT=str(free_port()))
+    wait_until(lambda: HOST in shell(f"{STATUS} hosts --all || true"), 120, "the hosts", 1)
+
+    shell(shell_blocks(TRIAL, "3.")[0].replace("promote", "promote --yes"))
+    for block in (*shell_blocks(PAGE, "2."), *shell_blocks(PAGE, "4."),
+                  re.sub(r"(?m)^connection = .*", sqlite, control), *shell_blocks(PAGE, "7.")):
+        shell(block)
+    wait_until(lambda: "It freezes: The engine powers it off and evacuates it." in " ".join(
+        shell(f"{STATUS} hosts {HOST} || true").split()), 200, "the forecast", 2)
+    doctor = shell(f"{STATUS} doctor || true")
+    print(doctor)
+    assert "PROBLEM" not in doctor, doctor
+    assert "those of release 0.7 apply" in doctor

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Corosync step of docs/install/openstack.md, as it stands, gives a cluster in which the host
-monitor reports a failed host."""
+"""The Corosync step of docs/install/openstack-clusters.md, as it stands, gives a cluster in which
+the host monitor reports a failed host."""
 import pytest
 
 from kit.pacemaker.host_monitoring import HostMonitoring
 from kit.product.pages import shell_blocks
 
+PAGE = "install/openstack-clusters.md"
 NAMES = ("h1", "h2", "h3")
 # Real-time scheduling would reach beyond the namespaces of a test.
 IN_NAMESPACES = "system {\n  sched_rr: no\n}\nlogging {\n  to_stderr: yes\n  to_syslog: no\n}\n"
@@ -19,7 +20,7 @@ def test_the_cluster_of_the_page_reports_a_failed_host():
         for name in NAMES:
             cluster.leave(name)
         first.run(["sh", "-ec", f"COMPUTES='{' '.join(NAMES)}'; PATH=$PATH:/usr/sbin\n"
-                   + shell_blocks("install/openstack.md", "7.")[0].replace("apt-get", ": apt-get")])
+                   + shell_blocks(PAGE, "1.")[0].replace("apt-get", ": apt-get")])
         config = first.path("/etc/corosync/corosync.conf").read_text(encoding="utf-8")
         key = first.path("/etc/corosync/authkey").read_bytes()
         (cluster.dir / "corosync.conf").write_text(config + IN_NAMESPACES, encoding="utf-8")
