@@ -92,7 +92,8 @@ class Cloud:
         self.place(["infra1"], self.compute)
         self.control.write("/etc/site/playbook.yml", json.dumps(self.branch.plays()))
         self.control.write("/etc/site/group_vars/all.yml",
-                           (HERE / "group_vars/all.yml").read_text(encoding="utf-8"))
+                           (HERE / "group_vars/all.yml").read_text(encoding="utf-8")
+                           + f"masakari_console_networks: [{self.control.address}, {VIP}]\n")
         return self
 
     def save(self):

@@ -27,6 +27,9 @@ class Play:
         for name, script in TOOLS.items():
             (directory / "bin" / name).write_text(f"#!/bin/sh\n{script}\n", encoding="ascii")
             (directory / "bin" / name).chmod(0o755)
+        # By default Ansible polls its workers each millisecond, which costs more than the tasks.
+        (directory / ".ansible.cfg").write_text("[defaults]\ninternal_poll_interval = 0.02\n",
+                                                encoding="ascii")
         control = {"hosts": {"infra1": {"address": "10.99.0.1"}}}
         (directory / "hosts.json").write_text(json.dumps({
             "all": {"vars": {"ansible_connection": "local", "address": "10.99.0.2"}},

@@ -39,9 +39,10 @@ def recommended(directory, **more):
         re.sub(r"compute(\d)", r"cmp\1.example.org", name): device
         for name, device in variables["masakari_engine_fence_devices"].items()}
     return Play(directory, **{
-        "masakari_cluster_mode": UNSET, "masakari_fence_device": {}, "_masakari_ceph_dir": str(ceph),
+        "masakari_cluster_mode": UNSET, "masakari_fence_device": {},
         "masakari_etc_dir": str(directory), "masakari_monitor_etc_dir": str(directory),
-        "masakari_service_internaluri": "https://vip:15868", **variables, **more})
+        "masakari_service_internaluri": "https://vip:15868", "_masakari_ceph_dir": str(ceph),
+        **variables, **more})
 
 
 def against_the_set(play):
@@ -65,6 +66,7 @@ def test_the_guides_example_is_the_recommended_set_up(tmp_path):
     monitors = play.result("cmp1", "masakarimonitors.conf")
     assert control["DEFAULT"]["defaults"] == monitors["DEFAULT"]["defaults"] == "0.7"
     assert against_the_set(play) == {}
+    assert control["DEFAULT"]["console_networks"] == "10.99.0.0/24"
     assert play.result("cmp1", "services") == ["masakari-instancemonitor",
                                                "masakari-processmonitor"]
     assert monitors["storage"]["probes"] == "rbd:vms,rbd:volumes"
@@ -113,6 +115,7 @@ def test_a_host_that_is_down_keeps_its_blocklist_device(tmp_path):
     assert "NOBODY WOULD BE TOLD" in play.text
 
 
+@pytest.mark.full
 def test_a_cluster_of_this_role_stays(tmp_path):
     """Also in a run that has only the control hosts."""
     (tmp_path / "masakarimonitors.conf").write_text("pacemaker_node_type = cluster\n", "ascii")
@@ -125,16 +128,17 @@ def test_a_cluster_of_this_role_stays(tmp_path):
 DOWN = {"ansible_connection": "ssh", "is_down": True}
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("variables, said", [
     ({"masakari_defaults": "0.8"}, "is 0.8, and there is no such set of defaults. Set it to"),
     ({"units": RUNS}, "enabled on cmp1, cmp2, in a cluster that this role has not configured"),
-    *(pytest.param(*row, marks=pytest.mark.full) for row in [
-        ({"groups": {"masakari_monitor": {"hosts": {"cmp1": DOWN}}}}, "reaches no compute host"),
-        ({"masakari_ceph_fencing_key": "key = AQ5ec4e7"}, "is no key of Ceph"),
-        ({"_masakari_ceph_dir": "/nonexistent"}, "Deploy Nova with Ceph first"),
-        ({"masakari_ceph_addresses": "10.1.0.1"}, "they all have the address 10.1.0.1"),
-        ({"masakari_engine_fence_devices": {}}, "there is no fence device for cmp1")]),
-], ids=["set", "cluster", "all down", "key", "no Ceph", "address", "no BMC"])
+    ({"groups": {"masakari_monitor": {"hosts": {"cmp1": DOWN}}}}, "reaches no compute host"),
+    ({"masakari_ceph_fencing_key": "key = AQ5ec4e7"}, "is no key of Ceph"),
+    ({"masakari_engine_fence_devices": {"DEFAULT": {"lanplus": 1}}}, "would get its options"),
+    ({"_masakari_ceph_dir": "/nonexistent"}, "Deploy Nova with Ceph first"),
+    ({"masakari_ceph_addresses": "10.1.0.1"}, "they all have the address 10.1.0.1"),
+    ({"masakari_engine_fence_devices": {}}, "there is no fence device for cmp1"),
+], ids=["set", "cluster", "all down", "key", "DEFAULT", "no Ceph", "address", "no BMC"])
 def test_what_cannot_work_stops_the_role(tmp_path, variables, said):
     play = recommended(tmp_path, **variables)
     assert play.status != 0 and said in play.text and "5ec4e7" not in play.text, play.text
@@ -147,7 +151,7 @@ def test_the_role_knows_the_sets_of_the_programs():
 
 
 # What the role reads with masakari_defaults, and has to ignore without.
-NEIGHBOURS = {"nova_libvirt_images_rbd_pool": "vms", "container_cidr": "172.29.236.0/22",
+NEIGHBOURS = {"nova_libvirt_images_rbd_pool": "vms",
               "cinder_ceph_client": "other", "cinder_backends": {"rbd": RBD},
               "neutron_provider_networks": {"network_mappings": "physnet1:eth0"},
               "masakari_alerts_program": "mail", "masakari_alerts_settings": {"to": "a@b"}}

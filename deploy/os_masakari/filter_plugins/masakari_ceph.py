@@ -13,7 +13,7 @@ def _blockable(hosts: Hosts) -> dict[str, list[str]]:
 
 
 def ceph_sections(hosts: Hosts, etc_dir: str) -> dict[str, dict[str, Any]]:
-    """For fencing.conf. Each section lists only its own host, as the size of a device is limited."""
+    """For fencing.conf. Each section lists only its own host, as a device's size is limited."""
     access = {"agent": "fence_ceph_blocklist", "conf": f"{etc_dir}/ceph.conf", "username": "fence",
               "keyring": f"{etc_dir}/ceph.client.fence.keyring"}
     return {"* heartbeat": {**access, "heartbeat_only": True},

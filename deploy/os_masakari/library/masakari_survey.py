@@ -37,7 +37,7 @@ cluster:
   returned: success
 ceph:
   description:
-    - C(conf) is a ceph.conf with only what a client needs to connect, or empty if the host has none.
+    - C(conf) is a ceph.conf with only what a client needs to connect, or empty without one.
     - C(addresses) are those from which the host reaches Ceph's monitors.
     - C(has_daemons) says whether the host runs Ceph itself.
     - C(keyrings) has, for each Ceph user with a keyring, the group that may read that file.
@@ -85,9 +85,9 @@ def find_cluster(module: AnsibleModule) -> str:
     if not {"active", "activating", "enabled"}.intersection(states.split()):
         return "none"
     conf = read(pathlib.Path(module.params["monitors_conf"]))
-    unit = module.run_command(["systemctl", "cat", "masakari-hostmonitor"])[1]
+    units = module.run_command(["systemctl", "cat", "masakari-*monitor.service"])[1]
     is_own = (re.search(r"(?m)^pacemaker_node_type *= *cluster$", conf)
-              and re.search(r"(?m)^X-Program *= *masakari-c$", unit))
+              and re.search(r"(?m)^X-Program *= *masakari-c$", units))
     return "own" if is_own else "other"
 
 

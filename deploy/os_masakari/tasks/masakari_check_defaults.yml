@@ -17,7 +17,7 @@
     apply:
       tags:
         - always
-  when: hostvars['localhost']['_masakari_kept_answers'] is not defined
+  when: hostvars['localhost']['_masakari_kept_mode'] is not defined
 
 # The role takes no cluster apart, and must not take over one whose fencing it does not know.
 - name: Check that the role can choose the mode of the cluster
@@ -30,6 +30,8 @@
       /etc/openstack_deploy/user.rc, and follow "Leave an existing cluster" in docs/install/openstack-ansible-clusters.md.{% else %}Ansible
       reaches no compute host, so the role cannot tell whether they have a cluster. Start them, or set masakari_cluster_mode.{% endif %}
     quiet: true
+  vars:
+    _masakari_in_other_cluster: "{{ _masakari_answers.values() | selectattr('cluster', 'eq', 'other') | map(attribute='item') | list }}"
 
 - name: Check the engines' access to Ceph
   when:
@@ -42,6 +44,14 @@
         fail_msg: >-
           masakari_ceph_fencing_key is no key of Ceph. Set it to what `ceph auth get-key client.fence` prints, which is one word that
           begins with A.
+        quiet: true
+
+    - name: Check that the devices for Ceph inherit no options of a BMC
+      ansible.builtin.assert:
+        that: not masakari_engine_fence_devices.DEFAULT | default({}) or 'agent' in masakari_engine_fence_devices.DEFAULT
+        fail_msg: >-
+          DEFAULT in masakari_engine_fence_devices names no agent, so the devices of masakari_ceph_fencing_key would get its options
+          too. Name the agent of most hosts there, and give a device with another agent all its options.
         quiet: true
 
     # A fenced host stays off, and needs its device to leave the blocklist again.
@@ -60,6 +70,11 @@
           masakari_ceph_fencing_key is set, but no compute host that Ansible reaches has a {{ _masakari_ceph_dir }}/ceph.conf that names a
           cluster. Deploy Nova with Ceph first, or remove the key.
         quiet: true
+
+    # Once, because each use of a variable would read all hosts again.
+    - name: Collect the names and addresses of the compute hosts
+      ansible.builtin.set_fact:
+        _masakari_ceph_records: "{{ _masakari_ceph_findings }}"
 
     - name: Check that no two hosts have the same address
       ansible.builtin.assert:

@@ -14,11 +14,19 @@
   register: _masakari_surveyed
   when: inventory_hostname == ansible_play_batch | first
 
-- name: Keep the answers
+# One host in the role's cluster is enough to keep it: the cluster play may just have added the others.
+- name: Keep the answers, and the mode that follows from them
   ansible.builtin.set_fact:
     _masakari_kept_answers: "{{ dict(_masakari_answered | map(attribute='item') | zip(_masakari_answered)) }}"
+    _masakari_kept_mode: >-
+      {{
+        'cluster' if 'own' in _masakari_clusters else
+        'undecided' if 'other' in _masakari_clusters or (_masakari_monitor_group and not _masakari_clusters) else
+        'engine'
+      }}
   vars:
-    _masakari_answered: "{{ _masakari_surveyed.results | default([]) | selectattr('cluster', 'defined') }}"
+    _masakari_clusters: "{{ _masakari_answered | map(attribute='cluster') | list }}"
+    _masakari_answered: "{{ _masakari_surveyed.results | default([]) | selectattr('cluster', 'defined') | list }}"
   delegate_to: localhost
   delegate_facts: true
-  when: _masakari_surveyed is not skipped
+  when: inventory_hostname == ansible_play_batch | first

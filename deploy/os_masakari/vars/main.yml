@@ -20,14 +20,7 @@ _masakari_has_ceph_key: >-
 _masakari_is_surveyed: "{{ (_masakari_has_defaults or _masakari_has_ceph_key) and _masakari_monitor_group_name is not defined }}"
 # What the module masakari_survey has found on each compute host that is up.
 _masakari_answers: "{{ hostvars['localhost']['_masakari_kept_answers'] | default({}) }}"
-_masakari_in_other_cluster: "{{ _masakari_answers.values() | selectattr('cluster', 'eq', 'other') | map(attribute='item') | list }}"
-# One host of the role's cluster is enough: the cluster play may just have added others to it.
-_masakari_found_mode: >-
-  {{
-    'cluster' if 'own' in _masakari_answers.values() | map(attribute='cluster') | list else
-    'undecided' if _masakari_in_other_cluster or (_masakari_monitor_group and not _masakari_answers) else
-    'engine'
-  }}
+_masakari_found_mode: "{{ hostvars['localhost']['_masakari_kept_mode'] | default('undecided') }}"
 _masakari_keyrings: "{{ _masakari_answers[inventory_hostname].ceph.keyrings | default({}) }}"
 _masakari_nova_storages: >-
   {{
@@ -42,7 +35,7 @@ _masakari_ceph_conf: "{{ _masakari_answers.values() | map(attribute='ceph.conf')
 _masakari_ceph_groups: [ceph_mon, ceph_osd, ceph_mds, ceph-mon, ceph-osd, ceph-mds]
 # The content of ceph-hosts.json. The inventory has the addresses of containers in all networks, but of a compute host only that in the
 # management network, so the survey adds the others.
-_masakari_ceph_records: >-
+_masakari_ceph_findings: >-
   {%- set earlier = _masakari_earlier_ceph_hosts.stdout | default('{}', true) | from_json -%}
   {%- set answers = _masakari_answers -%}
   {%- set records = {} -%}
@@ -58,8 +51,11 @@ _masakari_ceph_records: >-
           'has_daemons': found.has_daemons or own.group_names | intersect(_masakari_ceph_groups) | length > 0}}) -%}
   {%- endfor -%}
   {{ records }}
-_masakari_ceph_hosts: "{{ dict(_masakari_ceph_records.values() | map(attribute='name') | zip(_masakari_ceph_records.values())) }}"
-_masakari_all_run_ceph: "{{ _masakari_ceph_records.values() | map(attribute='has_daemons') | unique | list == [true] }}"
+# masakari_check_defaults.yml sets _masakari_ceph_records from that, on the hosts of the engines.
+_masakari_ceph_hosts: >-
+  {%- set records = (_masakari_ceph_records | default({})).values() | list -%}
+  {{ dict(records | map(attribute='name') | zip(records)) }}
+_masakari_all_run_ceph: "{{ _masakari_ceph_hosts.values() | map(attribute='has_daemons') | unique | list == [true] }}"
 
 _masakari_all_monitors: [hostmonitor, instancemonitor, introspectiveinstancemonitor, processmonitor]
 # The monitors that this host starts at boot, by whatever has installed them. Debian's Python packages have more hyphens in the names.

@@ -29,7 +29,7 @@ masakari_service_password: 5ec4e7-5e4v1ce
 masakari_container_mysql_password: 5ec4e7-da7aba5e
 masakari_oslomsg_rpc_password: 5ec4e7-b40ke4
 masakari_monitor_corosync_multicast_interface: host0
-masakari_console_networks: ["{{ control_address }}", "{{ internal_lb_vip_address }}"]
+container_cidr: 10.99.0.0/24
 masakari_canary: {image: cirros, flavor: m1.tiny}
 # As in the sample user_variables.yml: the load balancer is exempt, Masakari's hosts are not. Nothing listens at
 # the proxy's address, so a request through it fails.

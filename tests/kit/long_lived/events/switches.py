@@ -23,8 +23,8 @@ def restart(scene: Scene, hosts: list[ComputeHost], gap_s: float = 0) -> None:
 
 
 def outside_quorum(scene: Scene, hosts: list[ComputeHost]) -> typing.ContextManager[None]:
-    """docs/install/openstack-ansible-clusters.md admits that Pacemaker fences the hosts that are outside a
-    partition with quorum. The engine has to wait for them."""
+    """docs/install/openstack-ansible-clusters.md admits that Pacemaker fences the hosts that are
+    outside a partition with quorum. The engine has to wait for them."""
     return scene.judge.admitting(hosts if scene.site.mode is Mode.PACEMAKER else [])
 
 
