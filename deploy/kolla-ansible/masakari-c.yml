@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 #
-# Has Kolla-Ansible run masakari-c. Copy this file to /etc/kolla/globals.d/, and see docs/install/kolla-ansible.md.
+# Has Kolla-Ansible run masakari-c. Copy this file to /etc/kolla/globals.d/, and see docs/install/kolla-ansible-switch.md.
 
 # The image masakari-c-kolla of `make image`, in the registry that your hosts use.
 masakari_c_image: "{{ docker_registry }}/masakari-c-kolla:0.7.0"

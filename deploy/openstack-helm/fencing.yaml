@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 #
-# Values with which the engine fences hosts by the devices in the Secret masakari-fencing; see docs/install/kubernetes.md.
+# Values with which the engine fences hosts by the devices in the Secret masakari-fencing; see docs/install/kubernetes-switch.md.
 
 conf:
   masakari:

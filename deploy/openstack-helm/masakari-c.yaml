@@ -1,7 +1,7 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 #
-# Values with which openstack-helm's chart masakari runs masakari-c; see docs/install/kubernetes.md.
+# Values with which openstack-helm's chart masakari runs masakari-c; see docs/install/kubernetes-switch.md.
 
 images:
   tags:

@@ -5,14 +5,17 @@ without OpenStack needs."""
 import configparser
 import json
 import pathlib
+import time
 from typing import Any
 
+import jinja2.meta
 import yaml
 from jinja2.nativetypes import NativeEnvironment
 
 from kit.host import Host, KitError, Process, ROOT, wait_until, whole_lines
 from kit.machines import containers
 from kit.machines.containers import Podman
+from kit.pacemaker.cluster import Cluster
 from kit.services import write_config
 
 Options = dict[str, dict[str, Any]]
@@ -20,6 +23,7 @@ PORT = 15868
 ENDPOINT = f"http://127.0.0.1:{PORT}/v1"
 NOVA_DIR = "/var/lib/nova"
 NOVA_ID = 42436
+HACLUSTER_ID = 42486
 WITHOUT_OPENSTACK: Options = {
     "DEFAULT": {"auth_strategy": "noauth2", "compute_driver": "libvirt",
                 "transport_url": "local://"},
@@ -28,11 +32,16 @@ WITHOUT_OPENSTACK: Options = {
 }
 
 
+def parsed(text: str) -> Options:
+    """The sections of a configuration file."""
+    parser = configparser.ConfigParser(strict=False, interpolation=None, default_section="none")
+    parser.read_string(text)
+    return {name: dict(parser[name]) for name in parser.sections()}
+
+
 def merged(shape: str, *overrides: Options) -> Options:
     """A file of tests/data/deployments with overrides, of which None removes an option."""
-    parser = configparser.ConfigParser(strict=False, interpolation=None, default_section="none")
-    parser.read(ROOT / "tests/data/deployments" / shape, encoding="utf-8")
-    options = {name: dict(parser[name]) for name in parser.sections()}
+    options = parsed((ROOT / "tests/data/deployments" / shape).read_text(encoding="utf-8"))
     for override in overrides:
         for group, values in override.items():
             options.setdefault(group, {}).update(values)
@@ -43,6 +52,26 @@ def merged(shape: str, *overrides: Options) -> Options:
 def settings(path: str) -> Any:
     """One of our files for a deployer."""
     return yaml.safe_load((ROOT / "deploy" / path).read_text(encoding="utf-8"))
+
+
+def page(name: str) -> str:
+    """A guide of docs/install."""
+    return (ROOT / "docs/install" / name).read_text(encoding="utf-8")
+
+
+def render(text: str, variables: dict[str, Any]) -> Any:
+    """A template, as Ansible evaluates it: a variable can be a template itself."""
+    environment = NativeEnvironment(undefined=jinja2.StrictUndefined)
+    environment.filters |= {"bool": lambda value: str(value).lower() in ("true", "yes"),
+                            "extract": lambda key, mapping, inner: mapping[key][inner]}
+
+    def expand(value: Any) -> Any:
+        if isinstance(value, list):
+            return [expand(each) for each in value]
+        return render(value, variables) if isinstance(value, str) and "{{" in value else value
+
+    used = jinja2.meta.find_undeclared_variables(environment.parse(text))
+    return environment.from_string(text).render({name: expand(variables[name]) for name in used})
 
 
 def start_libvirt(host: Host, user_id: int) -> None:
@@ -61,6 +90,33 @@ def start_libvirt(host: Host, user_id: int) -> None:
     host.libvirtd(tcp=True)
 
 
+def publish_volume(host: Host, path: str, files: dict[str, str], mode: int) -> None:
+    """A Secret or a ConfigMap, as the kubelet writes it: files of root in memory, behind a link
+    that it replaces."""
+    host.run(["sh", "-ec", f"mkdir -p {path}; mountpoint -q {path} || mount -t tmpfs none {path}"])
+    directory = host.path(path)
+    version = directory / f"..{time.monotonic_ns()}"
+    version.mkdir(mode=0o755)
+    for name, text in files.items():
+        (version / name).write_text(text, encoding="utf-8")
+        (version / name).chmod(mode)
+        if not (directory / name).is_symlink():
+            (directory / name).symlink_to(f"..data/{name}")
+    (directory / "..new").symlink_to(version.name)
+    (directory / "..new").replace(directory / "..data")
+
+
+class KollaCluster(Cluster):
+    """Pacemaker runs under the number that Kolla's images give it, and Corosync does not know the
+    user of the monitor."""
+
+    @staticmethod
+    def _add_user(host: Host) -> None:
+        host.run(["groupmod", f"--gid={HACLUSTER_ID}", "haclient"])
+        host.run(["usermod", f"--uid={HACLUSTER_ID}", "hacluster"])
+        host.run(["chown", "-R", "hacluster:haclient", "/var/lib/pacemaker", "/etc/pacemaker"])
+
+
 class Deployment:
     """What both tools share. `overrides` go into the file of every monitor, and `control` into
     masakari.conf. Without `has_our_mounts` the instance monitor has only the deployer's own."""
@@ -73,6 +129,7 @@ class Deployment:
         self.overrides: Options = {"api": {"auth_type": "none", "endpoint": endpoint}}
         self.control: Options = {}
         self.has_our_mounts = True
+        self.listen_address = "127.0.0.1"  # of uWSGI; the chart leaves the default
         self.database = self.directory("database", 0o777)
         host.run(["mkdir", "-p", "-m", "755", NOVA_DIR, "/run/dbus"])
 
@@ -119,6 +176,8 @@ class Kolla(Deployment):
     image = containers.image("masakari-c-kolla")
     FILES = "/var/lib/kolla/config_files"
     LOGS = "/var/log/kolla/masakari"
+    variables = {"masakari_extra_volumes": [], "nova_instance_datadir_volume": NOVA_DIR,
+                 **settings("kolla-ansible/masakari-c.yml")}
 
     def config_dir(self, name: str) -> pathlib.Path:
         """What is /etc/kolla/NAME on a real host."""
@@ -134,17 +193,9 @@ class Kolla(Deployment):
                 "permissions": [{"path": f"{self.LOGS}/*.log", "owner": "masakari:kolla",
                                  "perm": "0664"}]}
 
-    @staticmethod
-    def _extra_volumes(name: str) -> list[str]:
-        """Those of deploy/kolla-ansible, rendered as Ansible does it."""
-        variables = {"masakari_extra_volumes": [], "nova_instance_datadir_volume": NOVA_DIR,
-                     **settings("kolla-ansible/masakari-c.yml")}
-
-        def render(text: str) -> Any:
-            return NativeEnvironment().from_string(text).render(variables)
-
-        listed = variables.get(f"{name.replace('-', '_')}_extra_volumes", "{{ [] }}")
-        return [render(volume) for volume in render(listed)]
+    def _extra_volumes(self, name: str) -> list[str]:
+        listed = self.variables.get(f"{name.replace('-', '_')}_extra_volumes", "{{ [] }}")
+        return [volume for volume in render(listed, self.variables) if volume]
 
     def _write(self, name: str) -> None:
         files = {}  # source: destination
@@ -170,7 +221,8 @@ class Kolla(Deployment):
             command = f"uwsgi {files['uwsgi.ini']}"
             (directory / "policy.yaml").write_text("{}\n", encoding="ascii")
             write_config(directory / "uwsgi.ini", {"uwsgi": {
-                "http": f"127.0.0.1:{PORT}", "module": "masakari.wsgi.api:application"}})
+                "http": f"{self.listen_address}:{PORT}",
+                "module": "masakari.wsgi.api:application"}})
         elif name == "masakari-instancemonitor":
             files["auth.conf"] = "/var/lib/masakari/.config/libvirt/auth.conf"
             write_config(directory / "auth.conf", {
@@ -216,14 +268,20 @@ class Helm(Deployment):
     """The chart's commands and mounts, and the settings of deploy/openstack-helm."""
     user_id = 42424
     image = containers.image()
-    VALUES = settings("openstack-helm/masakari-c.yaml")
+    values = settings("openstack-helm/masakari-c.yaml")
+    monitor_patch = settings("openstack-helm/instance-monitor-patch.yaml")
 
-    @staticmethod
-    def _patched_mounts() -> list[str]:
-        pod = settings("openstack-helm/instance-monitor-patch.yaml")["spec"]["template"]["spec"]
-        paths = {volume["name"]: volume["hostPath"]["path"] for volume in pod["volumes"]}
-        return [f"--volume={paths[mount['name']]}:{mount['mountPath']}:ro"
-                for mount in pod["containers"][0]["volumeMounts"]]
+    def _patched_options(self) -> list[str]:
+        pod = self.monitor_patch["spec"]["template"]["spec"]
+        volumes = {volume["name"]: volume.get("hostPath") for volume in pod["volumes"]}
+        options = ["--uts=host"] if pod.get("hostNetwork") else []
+        for mount in pod["containers"][0]["volumeMounts"]:
+            source = volumes[mount["name"]]
+            if source.get("type") == "DirectoryOrCreate":
+                self.host.run(["mkdir", "-p", source["path"]])
+            mode = "ro" if mount.get("readOnly") else "rw"
+            options.append(f"--volume={source['path']}:{mount['mountPath']}:{mode}")
+        return options
 
     def _options(self, name: str, file: str, options: Options) -> list[str]:
         path = write_config(self.directory(name, 0o755) / file, options)
@@ -237,7 +295,7 @@ class Helm(Deployment):
                 f"--volume={path}:/etc/masakari/{file}:ro"]
 
     def _control_options(self, name: str) -> list[str]:
-        options = merged("helm-masakari.conf", self.VALUES["conf"]["masakari"], WITHOUT_OPENSTACK,
+        options = merged("helm-masakari.conf", self.values["conf"]["masakari"], WITHOUT_OPENSTACK,
                          self.control)
         return [*self._options(name, "masakari.conf", options),
                 f"--volume={self.database}:/database"]
@@ -256,12 +314,12 @@ class Helm(Deployment):
                 *self._control_options(name), *([libvirt] if name == "masakari-engine" else []),
                 *more)
         options = self._options(name, "masakarimonitors.conf", merged(
-            "helm-masakarimonitors.conf", self.VALUES["conf"]["masakarimonitors"],
+            "helm-masakarimonitors.conf", self.values["conf"]["masakarimonitors"],
             {"host": {"monitoring_driver": "default", "pacemaker_node_type": "remote"}},
             self.overrides))
         if name == "masakari-instancemonitor":  # the chart mounts all of /run
             options += ["--volume=/run/dbus:/run/dbus",
-                        *(self._patched_mounts() if self.has_our_mounts else [])]
+                        *(self._patched_options() if self.has_our_mounts else [])]
         # What the pod's init container writes.
         shared = self.directory(f"{name}-tmp/pod-shared", 0o777)
         write_config(shared / "masakarimonitors.conf", {"DEFAULT": {"hostname": self.host.name}})

@@ -2,19 +2,18 @@
 """The container images, started as Kolla-Ansible and openstack-helm start theirs."""
 import pytest
 
-from image.deployments import ENDPOINT, PORT, Helm, Kolla, merged, settings, start_libvirt
+from image.deployments import ENDPOINT, PORT, Helm, Kolla, KollaCluster, start_libvirt
 from kit.host import release_version, wait_until
 from kit.kvm import guest
 from kit.machines import containers
 from kit.machines.containers import Podman
-from kit.pacemaker.cluster import NETWORK, Cluster
+from kit.pacemaker.cluster import NETWORK
 from kit.pacemaker.host_monitoring import HostMonitoring
 from kit.services import Rest
 
 # The first case waits until the packages and the images are built.
 pytestmark = [pytest.mark.xdist_group("image"), pytest.mark.timeout(2400)]
 each_tool = pytest.mark.parametrize("tool", [Kolla, Helm])
-HACLUSTER_ID = 42486
 
 
 def first_process(deployment, name):
@@ -77,17 +76,6 @@ def test_kolla_ansible_finds_the_api_healthy_and_notices_a_new_configuration(hos
     assert status("/usr/local/bin/kolla_set_configs", "--check") == 1
 
 
-class KollaCluster(Cluster):
-    """Pacemaker runs under the number that Kolla's images give it, and Corosync does not know the
-    user of the monitor."""
-
-    @staticmethod
-    def _add_user(host):
-        host.run(["groupmod", f"--gid={HACLUSTER_ID}", "haclient"])
-        host.run(["usermod", f"--uid={HACLUSTER_ID}", "hacluster"])
-        host.run(["chown", "-R", "hacluster:haclient", "/var/lib/pacemaker", "/etc/pacemaker"])
-
-
 @pytest.mark.parametrize("tool, where", [(Kolla, "h1"), (Helm, "r1")])
 def test_a_dead_host_is_reported(tool, where, store):
     """The monitor reaches a Pacemaker outside of its container: on a member, and on a remote node.
@@ -122,11 +110,6 @@ def test_the_other_monitors_run_where_nothing_is_writable(host, store):
         assert helm.log(monitor).count("Read-only file system") == 1, helm.log(monitor)
 
 
-def test_the_chart_does_not_set_the_pace_of_evacuations():
-    options = merged("helm-masakari.conf", Helm.VALUES["conf"]["masakari"])
-    assert "host_failure_recovery_threads" not in options["DEFAULT"]
-
-
 def test_a_command_ends_at_sigterm(host, store):
     """Process 1 gets only the signals that it handles. This one waits for its configuration."""
     podman = Podman(host, store)
@@ -151,9 +134,6 @@ def test_the_image_has_the_version_and_the_tools(host, store):
         cmp /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/certs/ca-certificates.crt
         cmp /etc/ssl/certs/ca-bundle.crt /etc/ssl/certs/ca-certificates.crt"""])
     assert podman.labels(containers.image())["org.opencontainers.image.version"] == version
-    kolla = settings("kolla-ansible/masakari-c.yml")
-    assert kolla["masakari_c_image"].endswith(f"/masakari-c-kolla:{version}")
-    assert Helm.VALUES["images"]["tags"]["masakari_api"].endswith(f"/masakari-c:{version}")
 
 
 @pytest.mark.full

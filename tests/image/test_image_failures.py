@@ -7,8 +7,8 @@ import sqlite3
 import pytest
 
 from image.bmc import PASSWORD, Bmc
-from image.deployments import (ENDPOINT, NOVA_DIR, NOVA_ID, PORT, Helm, Kolla, settings,
-                               start_libvirt)
+from image.deployments import (ENDPOINT, NOVA_DIR, NOVA_ID, PORT, Helm, Kolla, publish_volume,
+                               settings, start_libvirt)
 from kit.host import Host, short_directory, wait_until
 from kit.kvm import guest
 from kit.kvm.witness import Witness
@@ -171,14 +171,9 @@ def wait_known(deployment, uuid):
     wait_until(is_known, 120, "the engine to know the instance", 0.2)
 
 
-def publish_secret(host, name, devices, mode):
-    """As the kubelet does it: files of root in memory, behind a link that it replaces."""
+def publish_secret(host, devices, mode):
     text = write_devices(host.dir / "devices", devices).read_text()
-    host.run(["sh", "-ec", f"""
-        mkdir -p /run/secret; mountpoint -q /run/secret || mount -t tmpfs none /run/secret
-        cd /run/secret; mkdir ..{name}; cat >..{name}/fencing.conf
-        chmod {mode:o} ..{name}/fencing.conf
-        ln -s ..{name} ..new; mv -T ..new ..data; ln -sf ..data/fencing.conf ."""], input=text)
+    publish_volume(host, "/run/secret", {"fencing.conf": text}, mode)
 
 
 def mount_secret(helm, devices):
@@ -186,12 +181,12 @@ def mount_secret(helm, devices):
     values = settings("openstack-helm/fencing.yaml")
     mounts = values["pod"]["mounts"]["masakari_engine"]["masakari_engine"]
     helm.control.update(values["conf"]["masakari"])
-    publish_secret(helm.host, "first", devices, mounts["volumes"][0]["secret"]["defaultMode"])
+    publish_secret(helm.host, devices, mounts["volumes"][0]["secret"]["defaultMode"])
     return [f"--volume=/run/secret:{mounts['volumeMounts'][0]['mountPath']}:ro"]
 
 
 def mount_file(kolla, devices):
-    """As the manual has it. Returns the options of podman."""
+    """As the guide of 0.6.0 had it. Returns the options of podman."""
     directory = kolla.directory("masakari-fencing", 0o755)
     kolla.host.run(["chown", kolla.user_id, write_devices(directory / "fencing.conf", devices)])
     kolla.control["fencing"] = {"devices_file": "/etc/masakari-fencing/fencing.conf"}
@@ -219,7 +214,7 @@ def test_a_failed_host_is_fenced_and_evacuated(tool, store):
         wait_known(deployment, uuid)
         if tool is Helm:
             assert lines_with(deployment.doctor(engine), "PROBLEM fencing")
-            publish_secret(host, "second", {"h2": bmc.device()}, 0o644)
+            publish_secret(host, {"h2": bmc.device()}, 0o644)
         findings = deployment.doctor(engine)
         assert lines_with(findings, "OK", "the fence devices of 1 of 2 hosts answer"), findings
 
