@@ -415,10 +415,11 @@ tell_local_disks(const MskCheckRun *self, const GArray *verdicts, GPtrArray *fin
         }
     }
     if (local.n + ephemeral.n == 0 || self->shared_storage) {
-        msk_found_ok(findings, "disks",
-                     local.n + ephemeral.n == 0
-                         ? "every instance that is evacuated has its disks on volumes"
-                         : "all hosts share the instances' disks, as you say");
+        msk_found_ok(
+            findings, "disks",
+            local.n + ephemeral.n == 0
+                ? "every instance that is evacuated has its disks on volumes or shared storage"
+                : "all hosts share the instances' disks, as you say");
         return;
     }
     if (local.n > 0) {
