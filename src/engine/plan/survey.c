@@ -404,12 +404,23 @@ apply_storage_report(const GPtrArray *instances, const MskStorageReport *report)
     }
 }
 
+/* A recovery reads only the reports of the few hosts whose instances it has listed. */
 static void
 recognize_shared_disks(MskSurvey *self, MskStore *store)
 {
     g_autoptr(GHashTable) reports = NULL;
     g_autoptr(GError) error = NULL;
 
+    if (self->scope < MSK_SURVEY_FAILED) {
+        for (unsigned i = 0; i < self->cloud.hosts->len; i++) {
+            const MskTarget *host = g_ptr_array_index(self->cloud.hosts, i);
+
+            if (host->uuid != NULL && host->instances != NULL) {
+                msk_recognize_shared_disks(store, host->uuid, host->instances);
+            }
+        }
+        return;
+    }
     if (msk_store_storage_reports(store, true, &reports, &error) != MSK_STORE_DONE) {
         msk_survey_add_gap(self, "which disks the hosts share", error);
         return;
@@ -501,9 +512,9 @@ msk_survey_read(MskSurvey *self, const MskRecoveryContext *context, GError **err
     }
     if (is_read && self->scope >= MSK_SURVEY_FAILED && context->store != NULL) {
         msk_survey_apply_records(self, context->store);
-        if (backend->chooses_targets) {
-            recognize_shared_disks(self, context->store);
-        }
+    }
+    if (is_read && backend->chooses_targets && context->store != NULL) {
+        recognize_shared_disks(self, context->store);
     }
     return is_read;
 }
