@@ -101,7 +101,7 @@ overwrite(Writer *self, GError **error)
             error, MSK_ERROR, is_refused ? MSK_ERROR_INVALID : MSK_ERROR_UNAVAILABLE,
             is_refused                         ? "the monitor's Ceph user may not write there"
             : code == ETIMEDOUT                ? "it does not answer"
-            : code == ESHUTDOWN                ? MSK_PROBE_BLOCKLISTED
+            : code == ESHUTDOWN                ? MSK_STORAGE_BLOCKLISTED
             : code == ENOSPC || code == EDQUOT ? "it is full, so the object cannot be created"
                                                : g_strerror(code));
         return false;

@@ -72,7 +72,7 @@ take_result(MskProbe *self, MskStorage *found)
 
     self->has_worked = self->has_worked || found->health == MSK_STORAGE_OK ||
                        found->health == MSK_STORAGE_FULL ||
-                       g_strcmp0(found->cause, MSK_PROBE_BLOCKLISTED) == 0;
+                       g_strcmp0(found->cause, MSK_STORAGE_BLOCKLISTED) == 0;
     /* With wrong settings, nothing shows that both probes mean the same cluster. */
     if (self->has_worked || found->health == MSK_STORAGE_UNKNOWN) {
         g_clear_pointer(&self->predecessor, msk_probe_free);

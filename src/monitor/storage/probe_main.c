@@ -299,7 +299,7 @@ probe_pool(Pool *self, MskStorage *ret)
     } else if (code == ETIMEDOUT) {
         conclude(ret, MSK_STORAGE_HUNG, "Ceph's monitors answer, but the pool does not");
     } else if (code == ESHUTDOWN) {
-        conclude(ret, MSK_STORAGE_FAILED, MSK_PROBE_BLOCKLISTED);
+        conclude(ret, MSK_STORAGE_FAILED, MSK_STORAGE_BLOCKLISTED);
     } else if (code != 0) {
         conclude(ret, MSK_STORAGE_UNKNOWN, "%s",
                  code == ENOENT ? "Ceph has no such pool" : g_strerror(code));

@@ -19,9 +19,6 @@
 /* The monitor starts its own program under this name. */
 #define MSK_PROBE_PROGRAM "masakari-storage-probe"
 
-/* The cause of a failure that no wrong setting can explain. */
-#define MSK_PROBE_BLOCKLISTED "this host is on Ceph's blocklist"
-
 /** msk_probe_main: Returns: an exit status, once its parent is gone. */
 int msk_probe_main(void);
 

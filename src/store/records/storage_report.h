@@ -29,6 +29,8 @@
 
 /* The cause of `unknown` while a new probe has no result. */
 #define MSK_STORAGE_FIRST_PROBE "its first probe has not ended"
+/* The cause of a failure that no wrong setting can explain. */
+#define MSK_STORAGE_BLOCKLISTED "this host is on Ceph's blocklist"
 
 /* A failure is known within the sum of these two. */
 #define MSK_STORAGE_PROBE_S 10

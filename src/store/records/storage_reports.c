@@ -200,6 +200,16 @@ list_running(const MskStorageReport *report, const MskHostRecord *host, bool are
     return g_string_free(uuids, FALSE);
 }
 
+/* The engine removes its entry as soon as the host has booted, and so may do that between the
+ * monitor's first probe and the report of that probe. */
+static bool
+is_lost_by_blocking(const MskHostRecord *host)
+{
+    return host->storage.blocked_at.us != 0 ||
+           (host->state == MSK_HOST_RETURNING &&
+            strstr(host->storage.problem, MSK_STORAGE_BLOCKLISTED) != NULL);
+}
+
 /* @data: (nullable) the report. */
 static bool
 follow_report(MskRecordChange *change, void *data)
@@ -236,7 +246,7 @@ follow_report(MskRecordChange *change, void *data)
         msk_record_change_add_event(change, MSK_EVENT_HOST_LOST_STORAGE,
                                     MSK_DETAILS("reason", storage->problem, "instances", stalled,
                                                 "running", others, "blocked",
-                                                storage->blocked_at.us != 0 ? "true" : NULL));
+                                                is_lost_by_blocking(change->host) ? "true" : NULL));
     } else if (lost == 0 && was_lost) {
         msk_record_change_add_event(change, MSK_EVENT_HOST_HAS_STORAGE,
                                     MSK_DETAILS("running", others));

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "store/records/storage_reports.h"
+#include "store/records/event_rows.h"
 #include "store/test_fixture.h"
 
-/* Returns: whether the host lacks a storage afterwards. */
+/* @cause: (nullable) Returns: whether the host lacks a storage afterwards. */
 static bool
-report(MskStore *store, const char *health)
+report_cause(MskStore *store, const char *health, const char *cause)
 {
-    json_auto_t *storages = json_pack("[{s:s, s:s}]", "name", "rbd:vms", "health", health);
+    json_auto_t *storages =
+        json_pack("[{s:s, s:s, s:s*}]", "name", "rbd:vms", "health", health, "cause", cause);
     json_auto_t *users = json_array();
     g_autoptr(MskStorageReport) parsed = msk_storage_report_parse(storages, users, NULL);
     g_auto(MskRecordChanged) changed = {0};
@@ -16,6 +18,12 @@ report(MskStore *store, const char *health)
     ASSERT_DONE(msk_store_storage_report_put(store, "cmp1", parsed, &changed, error));
     ASSERT_DONE(msk_store_host_records(store, NULL, &records, error));
     return msk_host_lacks_storage(g_ptr_array_index(records, 0));
+}
+
+static bool
+report(MskStore *store, const char *health)
+{
+    return report_cause(store, health, NULL);
 }
 
 static void
@@ -36,6 +44,34 @@ test_unknown_changes_nothing(void)
     fixture_clear(&fixture);
 }
 
+/* Returns: whether a failure of the probe is put down to the engine's entry on the blocklist. */
+static bool
+is_explained(MskHostState state, const char *cause)
+{
+    Fixture fixture = {0};
+    const MskEventFilter filter = {.kind = "host_lost_storage", .limit = 10};
+    g_autoptr(GPtrArray) events = NULL;
+
+    fixture_init(&fixture);
+    g_autoptr(MskSegment) segment = make_segment(fixture.store, "rack1");
+    g_autoptr(MskHost) host = make_host(fixture.store, segment->uuid, "cmp1");
+
+    enter_state(fixture.store, NULL, host->uuid, state);
+    g_assert_true(report_cause(fixture.store, "failed", cause));
+    ASSERT_DONE(msk_store_events_find(fixture.store, &filter, &events, error));
+    g_assert_cmpuint(events->len, ==, 1);
+    fixture_clear(&fixture);
+    return msk_event_get(g_ptr_array_index(events, 0), "blocked") != NULL;
+}
+
+static void
+test_refusal_is_reported_after_the_unblocking(void)
+{
+    g_assert_true(is_explained(MSK_HOST_RETURNING, "this host is on Ceph's blocklist"));
+    g_assert_false(is_explained(MSK_HOST_RETURNING, "Input/output error"));
+    g_assert_false(is_explained(MSK_HOST_IN_SERVICE, "this host is on Ceph's blocklist"));
+}
+
 static void
 test_index_out_of_range(void)
 {
@@ -51,6 +87,8 @@ main(int argc, char **argv)
 {
     g_test_init(&argc, &argv, NULL);
     g_test_add_func("/storage_reports/unknown-changes-nothing", test_unknown_changes_nothing);
+    g_test_add_func("/storage_reports/refusal-is-reported-after-the-unblocking",
+                    test_refusal_is_reported_after_the_unblocking);
     g_test_add_func("/storage_reports/index-out-of-range", test_index_out_of_range);
     return g_test_run();
 }
