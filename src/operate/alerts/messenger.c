@@ -3,6 +3,7 @@
 
 #include "base/task.h"
 #include "config/observer_option.h"
+#include "engine/settings/time_limits.h"
 #include "operate/alerts/incident_message.h"
 #include "operate/alerts/unexplained.h"
 #include "operate/views/view.h"
@@ -17,6 +18,9 @@
 #define IDLE_US   (4 * G_TIME_SPAN_SECOND)  /* otherwise that is done this often */
 #define RECENT_US (15 * G_TIME_SPAN_MINUTE) /* an incident that ended earlier is forgotten */
 #define STOP_MS   500
+
+/* After the end of an incident, further hosts may turn out to have lost their power with it. */
+#define SUSPICION_US (2 * G_TIME_SPAN_MINUTE)
 
 /* All but the lock and what it guards belongs to the thread. */
 struct MskMessenger {
@@ -88,7 +92,7 @@ suspect_power_cut(const MskMessenger *self, const MskIncidentView *incident, int
 {
     g_autoptr(GHashTable) monitors = NULL;
 
-    if (incident->end_us == 0 || now_us - incident->end_us > 2 * G_TIME_SPAN_MINUTE ||
+    if (incident->end_us == 0 || now_us - incident->end_us > SUSPICION_US ||
         msk_incident_count_boots(incident) != 1) {
         return true;
     }
@@ -111,6 +115,46 @@ add_untold(GHashTable *untold, const MskIncidentFacts *facts)
     }
 }
 
+static bool
+has_failed_host(const MskIncidentView *incident)
+{
+    for (unsigned i = 0; i < incident->hosts->len; i++) {
+        const MskIncidentHost *host = g_ptr_array_index(incident->hosts, i);
+
+        if (msk_incident_trouble(host, host->entry) == MSK_TROUBLE_FAILED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* When a whole segment loses its power, its first host can be evacuated before the engine finds
+ * the others missing, as no host is left to vouch for their cell. Their check-ins are late by then.
+ */
+static bool
+suspect_further_hosts(const MskMessenger *self, const MskIncidentView *incident, int64_t now_us,
+                      MskIncidentFacts *facts, GError **error)
+{
+    MskRecordTime now = self->situation->history->overview.now;
+    g_autoptr(GPtrArray) late = NULL;
+
+    if (incident->end_us == 0 || now_us - incident->end_us > SUSPICION_US ||
+        !has_failed_host(incident)) {
+        return true;
+    }
+    if (msk_store_late_check_ins(self->store, msk_time_add(now, -SUSPICION_US),
+                                 msk_time_add(now, -MSK_CHECK_IN_DELAY_US), &late,
+                                 error) != MSK_STORE_DONE) {
+        return false;
+    }
+    for (unsigned i = 0; i < late->len; i++) {
+        const MskLateCheckIn *one = g_ptr_array_index(late, i);
+
+        facts->is_power_cut |= msk_incident_host(incident, one->host_name) == NULL;
+    }
+    return true;
+}
+
 /* @untold: (inout) gets the entries of the history that have news. */
 static bool
 announce_incidents(const MskMessenger *self, const MskAnnounced *announced, GHashTable *untold,
@@ -129,7 +173,8 @@ announce_incidents(const MskMessenger *self, const MskAnnounced *announced, GHas
         }
         g_auto(MskIncidentFacts) facts = msk_incident_facts(incident);
 
-        if (!suspect_power_cut(self, incident, announced->now_us, &facts, error)) {
+        if (!suspect_power_cut(self, incident, announced->now_us, &facts, error) ||
+            !suspect_further_hosts(self, incident, announced->now_us, &facts, error)) {
             return false;
         }
         MskIncidentMessage kind =

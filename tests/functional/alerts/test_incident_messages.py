@@ -6,7 +6,7 @@ import pytest
 
 from fakes.nova import ModelNova
 from fakes.receivers import MailServer
-from kit.host import wait_until
+from kit.host import wait_idle, wait_until
 from kit.product.alert_examples import ADDRESSES, install, run
 from kit.product.commands import done
 from kit.product.findings import check_in, watch
@@ -56,6 +56,22 @@ def test_two_engines_and_their_successor_tell_an_incident_once(pager, tmp_path):
         "[masakari warning] cmp1 failed: 2 instances running again, 1 lost local data")
     for words in (ended["url"], "are running again: scratch, web.", "Next step: "):
         assert words in mail.message.get_content()
+
+
+@pytest.mark.full
+def test_the_end_waits_for_a_host_that_has_just_fallen_silent_too(pager):
+    site = pager.site
+    engine, = pager.engines()
+    check_in(site.services, "cmp2", interval=1)
+    report = hold_dead_host(pager)
+    pager.first(needs_operator=True)
+    wait_idle(6, engine)  # until that check-in is overdue
+    done(site.services, "recovery resume")
+    site.finish(report)
+    wait_idle(6, engine)
+    assert "incident_ended" not in [one["event"] for one in pager.all()]
+    check_in(site.services, "cmp2")
+    pager.first(event="incident_ended")
 
 
 def test_only_the_findings_that_it_explains_are_left_out(pager):
