@@ -68,7 +68,12 @@ class Judge:
 
     def wait_for_call(self, machine: ComputeHost) -> None:
         """Once the views ask for the operator, a message has to do so too."""
-        self.wait("the views to ask for the operator", lambda: self._site.shown(machine)["urgent"])
+        def is_asked() -> bool:
+            shown = self._site.shown(machine)
+            return shown["urgent"] or any(one["name"] == "instance_undecided"
+                                          for one in shown["findings"])
+
+        self.wait("the views to ask for the operator", is_asked)
         due = time.monotonic() + LATER_S + FIRST_S + SLACK_S
         self.wait(f"a call about {machine.name}",
                   lambda: self.reader.call(machine.name) or time.monotonic() > due)

@@ -15,7 +15,8 @@ MOST = {"host_loses_power": 3, "host_freezes": 3, "host_and_bmc_lose_power": 3,
         "many_instances_crash": 5, "owners_work": 0, "host_is_reinstalled": 0,
         "host_is_replaced": 0}
 # The engine recovers these by itself, so nobody has to get up.
-UNATTENDED = {"host_loses_power", "site_loses_power", "instance_crashes", "many_instances_crash"}
+UNATTENDED = {"host_loses_power", "site_loses_power", "instance_crashes", "many_instances_crash",
+              "power_cords_are_pulled"}
 
 
 def read_all(site: Site) -> list[Message]:

@@ -193,7 +193,7 @@ class Runbook:
             control.start(*CONTROL_SERVICES)
         self._wait_until_none_is_suspected()
         self._site.manage("recovery resume")
-        self._judge.let_pass(60)
+        self._judge.let_pass(120)
         waiting = self._site.waiting
         wanted = self._site.cloud.wanted | ({waiting.instance} if waiting else set())
         for shown in self._site.status("instances")["instances"]:

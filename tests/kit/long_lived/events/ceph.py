@@ -6,6 +6,7 @@ from kit.long_lived.events.switches import LONG_OUTAGE_S
 from kit.long_lived.hypervisor import Disk
 from kit.long_lived.judge import Fault
 from kit.long_lived.machine import ComputeHost
+from kit.long_lived.messages import Messages
 from kit.long_lived.modes import WITH_CEPH
 from kit.long_lived.scene import CHECK_IN_S, Scene, event
 
@@ -71,9 +72,13 @@ def isolated_host_freezes(scene: Scene) -> None:
 @event(hosts=1, modes=WITH_CEPH)
 def power_cords_are_pulled(scene: Scene) -> None:
     """A host goes off together with its BMC, and is evacuated without an operator."""
-    machine = scene.host()
+    machine, messages = scene.host(), Messages(scene.site)
+    scene.cloud.create(machine, disk=Disk.RBD_IMAGE)
     pull_power_cords(scene, machine)
     wait_for_blocklist(scene, machine)
+    for line in (line for one in messages.sent() for line in one.get("lines", [])):
+        if "local disk" in line:
+            raise Fault(f"all disks are in Ceph, but a message says: {line}")
 
 
 @event(hosts=3, modes=WITH_CEPH)
@@ -154,10 +159,12 @@ def local_disk_outlasts_failures(scene: Scene) -> None:
     scene.judge.after_event()  # the engine has to power the host on
     scene.runbook.take_back(machine)
     scene.judge.after_event()
+    messages = Messages(scene.site)
     pull_power_cords(scene, machine)
     scene.judge.wait("only that instance to stay down", lambda: cloud.down() == {local})
     scene.judge.check_views()
-    scene.judge.wait_for_call(machine)
+    scene.judge.wait("a message that it stays down", lambda: any(
+        "1 instance down until its host is back" in one["summary"] for one in messages.sent()))
     machine.connect_bmc(True)
     scene.runbook.start(machine)
     scene.judge.after_event()
