@@ -14,7 +14,7 @@ void msk_check_kvm_site(MskCheck *self);
 void msk_check_kvm_host(MskCheck *self);
 
 /** msk_check_kvm_setup: libvirt-guests, virtlockd and the services of this machine. */
-void msk_check_kvm_setup(const MskKvmSetup *setup, GPtrArray *findings);
+void msk_check_kvm_setup(const MskConfig *config, const MskKvmSetup *setup, GPtrArray *findings);
 
 void msk_check_libvirt_certificates(GPtrArray *findings);
 

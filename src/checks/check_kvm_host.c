@@ -95,30 +95,48 @@ msk_check_libvirt_certificates(GPtrArray *findings)
 
 /* ---- services ---------------------------------------------------------------------------- */
 
+typedef enum {
+    ALWAYS,
+    IF_CLUSTER_REPORTS,
+    IF_ENABLED,
+} Need;
+
 static const struct {
     const char *unit;
-    bool is_required;      /* the others may be neither enabled nor running */
+    Need need;             /* when it has to run */
     const char *otherwise; /* what follows if it does not run */
     const char *hint;      /* (nullable) added to the remedy */
 } services[] = {
-    {"masakari-instancemonitor.service", true,
+    {"masakari-instancemonitor.service", ALWAYS,
      "instances are not restarted after they crash or this host boots", NULL},
-    {"masakari-hostmonitor.service", true, "this host reports no failure of the others", NULL},
-    {"corosync.service", false, "the other hosts take this one for failed", NULL},
-    {"pacemaker.service", false, "this host fences and reports no other", NULL},
-    {"libvirtd-tls.socket", false, "engines cannot reach this host over TLS", NULL},
-    {"virtproxyd-tls.socket", false, "engines cannot reach this host over TLS", NULL},
-    {"virtlockd.socket", false, "libvirt cannot lock disks", NULL},
-    {"masakari-api.service", false, "the monitors that use it deliver no notification", NULL},
-    {"masakari-engine.service", false, "this host recovers no other", NULL},
-    {"mariadb.service", false, "the API and the engine on this host cannot work",
+    {"masakari-hostmonitor.service", IF_CLUSTER_REPORTS,
+     "this host reports no failure of the others", NULL},
+    {"corosync.service", IF_ENABLED, "the other hosts take this one for failed", NULL},
+    {"pacemaker.service", IF_ENABLED, "this host fences and reports no other", NULL},
+    {"libvirtd-tls.socket", IF_ENABLED, "engines cannot reach this host over TLS", NULL},
+    {"virtproxyd-tls.socket", IF_ENABLED, "engines cannot reach this host over TLS", NULL},
+    {"virtlockd.socket", IF_ENABLED, "libvirt cannot lock disks", NULL},
+    {"masakari-api.service", IF_ENABLED, "the monitors that use it deliver no notification", NULL},
+    {"masakari-engine.service", IF_ENABLED, "this host recovers no other", NULL},
+    {"mariadb.service", IF_ENABLED, "the API and the engine on this host cannot work",
      ". After a power cut Galera waits for all its nodes. If one stays dead and MariaDB runs on no "
      "host, set safe_to_bootstrap: 1 in /var/lib/mysql/grastate.dat on the one with the newest "
      "data, and run galera_new_cluster there"},
 };
 
+/* Without a cluster, or with fence_silent_hosts, the engines find a failed host themselves. The
+ * check of the watchers says whether they can. */
+static bool
+relies_on_cluster(const MskConfig *config)
+{
+    MskUnitStatus corosync = msk_systemd_unit_status("corosync.service");
+
+    return (corosync.is_active || corosync.is_enabled) &&
+           !msk_config_bool(config, "host_failure", "fence_silent_hosts");
+}
+
 static void
-check_services(GPtrArray *findings)
+check_services(const MskConfig *config, GPtrArray *findings)
 {
     unsigned n_findings = findings->len;
 
@@ -131,7 +149,9 @@ check_services(GPtrArray *findings)
             msk_found_skipped(findings, "services", "not checked: systemd does not answer");
             return;
         }
-        if (!status.is_active && (status.is_enabled || services[i].is_required)) {
+        if (!status.is_active &&
+            (status.is_enabled || services[i].need == ALWAYS ||
+             (services[i].need == IF_CLUSTER_REPORTS && relies_on_cluster(config)))) {
             msk_found(findings, MSK_AS(MSK_FOUND_SERVICE_STOPPED, .object = services[i].unit),
                       remedy, "%s is not running, so %s", services[i].unit, services[i].otherwise);
         } else if (status.is_active && !status.is_enabled) {
@@ -148,11 +168,11 @@ check_services(GPtrArray *findings)
 }
 
 void
-msk_check_kvm_setup(const MskKvmSetup *setup, GPtrArray *findings)
+msk_check_kvm_setup(const MskConfig *config, const MskKvmSetup *setup, GPtrArray *findings)
 {
     check_guests(setup, findings);
     check_locks(setup, findings);
-    check_services(findings);
+    check_services(config, findings);
 }
 
 /* ---- TPM state and UEFI variables -------------------------------------------------------- */
@@ -235,7 +255,7 @@ msk_check_kvm_host(MskCheck *self)
     g_autoptr(GPtrArray) guests = msk_libvirt_list_guests(
         libvirt, msk_config_string(self->run->config, "libvirt", "connection_uri"), &error);
 
-    msk_check_kvm_setup(&setup, self->findings);
+    msk_check_kvm_setup(self->run->config, &setup, self->findings);
     msk_check_libvirt_certificates(self->findings);
     if (guests == NULL) {
         msk_found(self->findings, MSK_AS(MSK_FOUND_LIBVIRT_UNREACHABLE),

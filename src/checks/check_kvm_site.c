@@ -167,7 +167,7 @@ msk_check_kvm_site(MskCheck *self)
 
     check_transport(run->config, hosts, self->findings);
     if (is_a_host) {
-        msk_check_kvm_setup(&setup, self->findings);
+        msk_check_kvm_setup(run->config, &setup, self->findings);
     } else {
         msk_found_skipped(
             self->findings, "hosts",
