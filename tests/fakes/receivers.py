@@ -77,8 +77,9 @@ class MailSession(socketserver.StreamRequestHandler):
 class MailServer(socketserver.TCPServer):
     """`tls`: (certificate, key), for STARTTLS or with `is_implicit` from the first byte on."""
 
-    def __init__(self, tls: tuple[str, str] | None = None, is_implicit: bool = False) -> None:
-        super().__init__(("127.0.0.1", 0), MailSession)
+    def __init__(self, tls: tuple[str, str] | None = None, is_implicit: bool = False,
+                 address: tuple[str, int] = ("127.0.0.1", 0)) -> None:
+        super().__init__(address, MailSession)
         self.port = self.server_address[1]
         self.mails: list[Mail] = []
         self.is_implicit = is_implicit

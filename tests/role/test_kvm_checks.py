@@ -1,46 +1,56 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the playbook for KVM hosts refuses before it changes anything, and what it decides from the
 state of the hosts. No host is booted; tests/packages/test_kvm_playbook.py has those."""
+import base64
 import json
 import os
+import re
 import runpy
 import socket
 import subprocess
 
 import pytest
+import yaml
 
 from kit.host import ROOT
 from kit.servers.bmc import PASSWORD, Bmc, Chassis
+from kit.upgrades import released
 
 ROLE = ROOT / "deploy/masakari_kvm"
 FILTERS = runpy.run_path(ROLE / "filter_plugins/masakari_kvm.py")
 SURVEY = runpy.run_path(ROLE / "library/masakari_kvm_survey.py")
+CEPH_KEY = "AQBTaGUgaXMgbm90IGEga2V5LCBqdXN0IG9uZQ=="
+COROSYNC_TEMPLATE = "os_masakari/templates/corosync.conf.j2"
 NAMES = ["h1", "h2", "h3"]
 ADDRESSES = {f"h{number}": f"192.0.2.{number}" for number in range(1, 7)}
 NEW = {
     "addresses": ADDRESSES, "hidden_files": [], "lockspace": None, "kept_authority": None,
     "used_authority": None, "foreign_files": [], "segment_hosts": [], "sees_first": True,
+    "has_foreign_cluster": True, "has_foreign_devices": False,
     "storage": {"mount_point": "/srv/kvm", "mount": "nfs4 nfs1:/kvm", "marker": "/srv/kvm/.m"},
     "cluster": {"name": "debian", "nodes": [{"name": "node1", "id": 1, "address": "127.0.0.1"}],
                 "members": ["node1"]},
     "database": {"names": [], "has_replicated": False, "is_in_cluster": False, "cluster_id": ""}}
 MEMBER = {
     **NEW, "lockspace": "/srv/kvm/locks", "kept_authority": "a", "used_authority": "a",
-    "segment_hosts": NAMES,
+    "segment_hosts": NAMES, "has_foreign_cluster": False,
     "cluster": {"name": "kvm", "members": NAMES, "nodes": [
         {"name": name, "id": number, "address": ADDRESSES[name]}
         for name, number in zip(NAMES, (1, 2, 5))]},
     "database": {"names": ["masakari"], "has_replicated": True, "is_in_cluster": True,
                  "cluster_id": "one"}}
 STOPPED = {**MEMBER, "database": {**MEMBER["database"], "is_in_cluster": False}}
+WITHOUT_CLUSTER = {**MEMBER, "has_foreign_cluster": False,
+                   "cluster": {"name": None, "nodes": [], "members": []}}
+IN_OTHER_CLUSTER = {**NEW, "cluster": {**MEMBER["cluster"], "name": "web"}}
 
 
-def site(**hosts):
+def site(mode="cluster", **hosts):
     surveys = {name: {**survey, "addresses": {**survey["addresses"], name: "127.0.1.1"}}
                for name, survey in hosts.items()}
     markers = [{"stat": {"exists": one["sees_first"]}} for one in surveys.values()]
     return FILTERS["site"](list(hosts), surveys.values(), markers,
-                           [[ADDRESSES[name]] for name in hosts], "/srv/kvm")
+                           [[ADDRESSES[name]] for name in hosts], "/srv/kvm", mode)
 
 
 def test_new_hosts_get_one_founder_and_the_addresses_that_the_others_know():
@@ -48,7 +58,7 @@ def test_new_hosts_get_one_founder_and_the_addresses_that_the_others_know():
     assert found == {
         "problems": [], "addresses": {name: ADDRESSES[name] for name in NAMES}, "members": [],
         "node_ids": {"h1": 1, "h2": 2, "h3": 3}, "key_holder": "h1", "database_founder": "h1",
-        "database_order": NAMES}
+        "database_order": NAMES, "has_cluster": True}
 
 
 def test_hosts_that_are_added_or_installed_anew_found_nothing_even_if_they_come_first():
@@ -97,6 +107,191 @@ def test_what_is_wrong_with_a_new_host_is_named_once(change, said):
 def test_a_run_that_would_harm_running_hosts_is_refused(hosts, said):
     problem, = site(**hosts)["problems"]
     assert said in problem
+
+
+@pytest.mark.parametrize("mode, hosts, has_cluster", [
+    ("", (NEW, NEW, NEW), False),
+    ("", (NEW, WITHOUT_CLUSTER, WITHOUT_CLUSTER), False),
+    ("", (NEW, MEMBER, MEMBER), True),
+    ("cluster", (WITHOUT_CLUSTER,) * 3, True),
+    ("engine", (IN_OTHER_CLUSTER,) * 3, False),
+])
+def test_hosts_keep_the_mode_that_is_set_or_else_the_playbooks_cluster(mode, hosts, has_cluster):
+    found = site(mode, **dict(zip(NAMES, hosts)))
+    assert (found["problems"], found["has_cluster"]) == ([], has_cluster)
+
+
+@pytest.mark.parametrize("mode, host, said", [
+    ("", IN_OTHER_CLUSTER, "cluster web, which this playbook has not configured"),
+    ("", {**MEMBER, "has_foreign_cluster": True}, "cluster kvm, which this playbook has not"),
+    ("engine", MEMBER, "still has the cluster of this playbook. Follow \"Remove the cluster\""),
+    ("", {**NEW, "has_foreign_devices": True}, "fencing.conf was not written by this playbook"),
+    ("", {**WITHOUT_CLUSTER, "segment_hosts": ["h4"]}, "h4: it is in the cluster or in a segment"),
+], ids=lambda value: value if isinstance(value, str) else "")
+def test_what_stands_in_the_way_of_fencing_by_the_engines_is_refused(mode, host, said):
+    problem, = site(mode, **dict.fromkeys(NAMES, host))["problems"]
+    assert said in problem
+
+
+@pytest.mark.parametrize("variables, said", [
+    ([{"masakari_kvm_defaults": 0.7}, {"masakari_kvm_defaults": "0.7"}], None),
+    ([{"masakari_kvm_defaults": None}, {}], None),
+    ([{"masakari_kvm_defaults": True}], "is \"True\", which does not exist. Set it to 0.7."),
+    ([{"masakari_kvm_defaults": 0.7}, {}], "masakari_kvm_defaults differs between the hosts"),
+    ([{"masakari_kvm_cluster_mode": "none"}], "Set it to engine or cluster."),
+    ([{"masakari_defaults": 0.7}], "set masakari_kvm_defaults in its place"),
+], ids=lambda value: value if isinstance(value, str) else "")
+def test_the_variables_that_choose_the_set_up(variables, said):
+    problems = FILTERS["set_up_problems"](variables)
+    assert [said in problem for problem in problems] == ([True] if said else [])
+
+
+def test_the_playbook_knows_the_sets_of_defaults_that_the_programs_have():
+    source = (ROOT / "src/config/default_sets.c").read_text(encoding="utf-8")
+    assert re.findall(r'\{"([0-9.]+)", of_', source) == FILTERS["CHOICES"]["masakari_kvm_defaults"]
+
+
+def test_a_watchdog_and_a_second_link_need_a_cluster():
+    problems = FILTERS["cluster_variable_problems"]
+    assert problems([{"masakari_watchdog": "no", "masakari_cluster_second_address": ""}]) == []
+    assert [problem.split()[0] for problem in problems(
+        [{}, {"masakari_watchdog": True, "masakari_cluster_second_address": "192.0.2.1"}])] == [
+            "masakari_watchdog", "masakari_cluster_second_address"]
+
+
+def with_ceph(key=CEPH_KEY, **changes):
+    """The variables of a host after the survey of its access to Ceph."""
+    return {"masakari_ceph_fencing_key": key, "_masakari_kvm_ceph_survey": {"ceph": {
+        "conf": "[global]\n", "addresses": ["198.51.100.1"], "has_daemons": False, **changes}}}
+
+
+def test_ceph_needs_its_configuration_and_a_key():
+    problems = FILTERS["ceph"]({"h1": with_ceph(), "h2": with_ceph(conf=""),
+                                "h3": with_ceph(f"[client.fence] key = {CEPH_KEY}")})["problems"]
+    assert len(problems) == 2 and CEPH_KEY not in str(problems)
+    assert re.match("h2: .* no /etc/ceph/ceph.conf", problems[0])
+    assert problems[1].startswith("h3: masakari_ceph_fencing_key is no key of Ceph")
+
+
+def content_of(path):
+    """The expression of the first file that these tasks write."""
+    tasks = yaml.safe_load(path.read_text(encoding="utf-8"))
+    return next(task["ansible.builtin.copy"]["content"] for block in tasks
+                for task in block["block"] if "ansible.builtin.copy" in task)
+
+
+def printing_play(deploy):
+    """A play that changes nothing, and prints what the role's own expressions give on each host."""
+    real, = [play for play in yaml.safe_load((deploy / "kvm-hosts.yml").read_text("utf-8"))
+             if "roles" in play]
+    tasks = deploy / "masakari_kvm/tasks"
+    contents = {
+        "masakari.conf": (content_of(tasks / "configuration.yml"), {
+            "_masakari_kvm_sections": "{{ _masakari_kvm_control_conf }}",
+            "_masakari_kvm_overrides": "masakari_masakari_conf_overrides"}),
+        "masakarimonitors.conf": (content_of(tasks / "configuration.yml"), {
+            "_masakari_kvm_sections": "{{ _masakari_kvm_monitors_conf }}",
+            "_masakari_kvm_overrides": "masakari_monitors_conf_overrides"}),
+        "corosync.conf": (f"{{{{ lookup('template', '{deploy}/{COROSYNC_TEMPLATE}') }}}}", {
+            "_masakari_corosync_header": "{{ _masakari_kvm_header }}",
+            "_masakari_member_addresses": "{{ _masakari_kvm_site.addresses }}",
+            "_masakari_member_ids": "{{ _masakari_kvm_site.node_ids }}"}),
+        "pacemaker": ("{{ [_masakari_properties, _masakari_cluster_resources] }}", {}),
+        "packages": ("{{ (_masakari_kvm_debian_packages + _masakari_kvm_own_packages) | sort }}",
+                     {})}
+    if (tasks / "fencing.yml").exists():
+        contents["fencing.conf"] = content_of(tasks / "fencing.yml"), {}
+        contents["mode"] = "{{ _masakari_kvm_wanted_mode }}", {}
+    facts = {"ansible_nodename": "{{ inventory_hostname }}", "ansible_architecture": "x86_64",
+             "ansible_os_family": "Debian", "ansible_distribution": "Debian",
+             "ansible_distribution_major_version": "13"}
+    # The variables of the later role win, as those of masakari_kvm do in its own tasks.
+    roles = {"os_masakari": "masakari_variables.yml", "masakari_kvm": "refuse.yml"}
+    return {"hosts": "kvm", "gather_facts": False, "vars": real["vars"], "tasks": [
+        {"set_fact": {**facts, "cacheable": True}},
+        *({"include_role": {"name": name, "tasks_from": file, "public": True}}
+          for name, file in roles.items()),
+        *({"debug": {"msg": f"{{{{ inventory_hostname }}}} gets {name} as"
+                            " {{ content | to_json | b64encode }}"},
+           "vars": {**variables, "content": content}}
+          for name, (content, variables) in contents.items())]}
+
+
+def written(tree, directory, cases, mode):
+    """What the role of a source tree would write on each host, whose variables `cases` has."""
+    device = {"agent": "fence_ipmilan", "password": " a # b", "lanplus": True, "pcmk_delay_max": 1}
+    inventory = {"kvm": {
+        "hosts": {name: {"masakari_fence_device": {"ip": f"{name}-bmc", **device}, **variables}
+                  for name, variables in zip(NAMES, cases, strict=True)},
+        "vars": {"ansible_connection": "local", "masakari_kvm_storage": "/srv/kvm",
+                 "_masakari_kvm_site": site(mode, **dict.fromkeys(NAMES, NEW)),
+                 "_masakari_kvm_password": {"content": "c2VjcmV0"}, "_masakari_kvm_problems": []}}}
+    directory.mkdir()
+    (directory / "hosts.json").write_text(json.dumps(inventory), encoding="ascii")
+    (directory / "play.json").write_text(json.dumps([printing_play(tree / "deploy")]), "ascii")
+    done = subprocess.run(
+        ["ansible-playbook", "-i", directory / "hosts.json", directory / "play.json"],
+        capture_output=True, text=True, input="", timeout=600, check=False,
+        env={**os.environ, "HOME": str(directory), "LC_ALL": "C.UTF-8",
+             "ANSIBLE_ROLES_PATH": f"{tree}/deploy", "PYTHONDONTWRITEBYTECODE": "1"})
+    assert done.returncode == 0, done.stdout + done.stderr
+    return [{name: json.loads(base64.b64decode(text))
+             for name, text in re.findall(rf"{host} gets (\S+) as ([\w+/=]+)", done.stdout)}
+            for host in NAMES]
+
+
+MAIL = {"masakari_alerts_program": "mail", "masakari_alerts_settings": {"to": "ops@example.org"}}
+
+
+def test_without_the_line_the_role_writes_what_that_of_the_latest_release_wrote(tmp_path):
+    cases = [{}, {**MAIL, "masakari_history_retention": 0, "masakari_accept_blocklist": True},
+             {**MAIL, "masakari_alerts_incidents": True, "masakari_metrics_enabled": True,
+              "masakari_storage_probes": ["rbd:vms"], "masakari_cluster_mode": "engine",
+              "masakari_masakari_conf_overrides": {"checks": {"interval": 30}, "fencing": {"a": 1}},
+              "masakari_monitors_conf_overrides": {"DEFAULT": {"debug": True}}}]
+    old = written(released.source(released.LATEST), tmp_path / "old", cases, "cluster")
+    assert "fence-h1" in str(old[0]["pacemaker"]) and "retention = 90" in old[0]["masakari.conf"]
+    new = written(ROOT, tmp_path / "new", cases, "cluster")
+    assert [one.pop("mode") for one in new] == ["cluster"] * len(cases)
+    assert not [one for one in new if "agent" in one.pop("fencing.conf")]
+    assert new == old
+
+
+def test_the_line_is_written_and_only_a_variable_changes_one_of_its_defaults(tmp_path):
+    plain, changed, without_line = written(ROOT, tmp_path / "new", [
+        {**MAIL, "masakari_kvm_defaults": 0.7},
+        {**MAIL, "masakari_kvm_defaults": "0.7", "masakari_history_retention": 0,
+         "masakari_alerts_incidents": False, "masakari_storage_heartbeat": False,
+         "masakari_ceph_fencing_key": CEPH_KEY,
+         "_masakari_kvm_ceph": FILTERS["ceph"]({
+             "h1": with_ceph(), "h2": with_ceph(has_daemons=True),
+             "h3": {**with_ceph(),
+                    "masakari_ceph_addresses": ["198.51.100.33", "198.51.100.34"]}})},
+        {"masakari_kvm_cluster_mode": "engine"}], "engine")
+    the_set = dict(re.findall(r'\{"\w+", "(\w+)", "([^"]*)",',
+                              (ROOT / "src/config/default_sets.c").read_text(encoding="utf-8")))
+
+    def undone(files):
+        options = (line.partition(" = ") for line in
+                   (files["masakari.conf"] + files["masakarimonitors.conf"]).splitlines())
+        return {name: value for name, _, value in options if the_set.get(name, value) != value}
+
+    for files in (plain, changed):
+        assert "\n[DEFAULT]\ndefaults = 0.7\n" in files["masakari.conf"]
+        assert "\n[DEFAULT]\ndefaults = 0.7\n" in files["masakarimonitors.conf"]
+    assert undone(plain) == {}
+    assert undone(changed) == {"history_retention": "0", "incidents": "false",
+                               "storage_heartbeat": "false"}
+    assert (plain["mode"], without_line["mode"]) == ("", "engine")
+    assert "fence_silent_hosts = true" in without_line["masakari.conf"]
+    assert "devices_file = /etc/masakari/fencing.conf" in plain["masakari.conf"]
+    assert ('[h1]\nip = "h1-bmc"\nagent = "fence_ipmilan"\npassword = " a # b"\n'
+            'lanplus = "true"\n\n') in plain["fencing.conf"]
+    assert "accept_blocklist = true" in changed["masakari.conf"]
+    assert re.findall(r"(?m)^\[(.* .*)\]|^hosts = (.*)", changed["fencing.conf"]) == [
+        ("* heartbeat", ""), ("h1 ceph", ""), ("", '"h1=198.51.100.1"'),
+        ("h3 ceph", ""), ("", '"h3=198.51.100.33,198.51.100.34"')]
+    assert not [name for name in plain["packages"] if re.search("corosync|pacemaker|host-m", name)]
 
 
 def test_the_storage_is_tried_and_corosyncs_file_is_read(tmp_path):
@@ -164,9 +359,11 @@ def test_bmcs_are_queried_and_never_switched(tmp_path):
     ({"kvm": {"hosts": {"h1": {"masakari_fence_device": {"agent": "fence_ipmilan", "ip": "a"}},
                         "h2": {"masakari_fence_device": {"agent": "fence_ipmilan", "ip": "a"}},
                         "h3": {"masakari_fence_device": {"ip": "{{ bmc }}"}}},
-              "vars": {"masakari_kvm_storage": "srv/kvm", "masakari_history_retension": 30}}},
+              "vars": {"masakari_kvm_storage": "srv/kvm", "masakari_history_retension": 30,
+                       "masakari_kvm_defaults": 0.8}}},
      ["h1, h2, h3: Ansible cannot connect to it", "h3: masakari_fence_device is missing",
       "h1, h2: they have the same fence device (a)", "has to be an absolute path",
+      "which does not exist. Set it to 0.7.",
       "Did you mean masakari_history_retention?", "Nothing was changed."]),
     pytest.param({"kvm": {"hosts": {"h1": {}}}}, ["has 1 hosts, and needs 3", "storage is not set"],
                  marks=pytest.mark.full),

@@ -3,6 +3,15 @@
 #
 # The variables of the playbook kvm-hosts.yml. The manual's reference page is generated from this file.
 
+## The set-up
+
+# The release whose recommended defaults apply: "0.7". Both configuration files get the line `defaults`, new hosts get no cluster, and a
+# run fails if a host cannot be fenced or nobody would be told of a failure. Empty: the original defaults.
+masakari_kvm_defaults: ""
+# What finds and fences a failed host: `engine` (the engines, without a cluster) or `cluster` (Corosync and Pacemaker). Empty: `engine`
+# if masakari_kvm_defaults is set and this playbook has not given the hosts a cluster, and otherwise `cluster`.
+masakari_kvm_cluster_mode: ""
+
 ## Hosts and storage
 
 # A directory on a file system that all hosts have mounted at the same path. It holds the disks of the instances, and the playbook
@@ -19,11 +28,20 @@ masakari_kvm_packages: "{{ (playbook_dir ~ '/../build/packages') | realpath }}/{
 
 ## Other defaults than with OpenStack-Ansible
 
-# How long a host may be silent before the others fence it, in milliseconds. A shorter time makes recovery faster, but also gets an
+# How long a host may be silent before its cluster fences it, in milliseconds. A shorter time makes recovery faster, but also gets an
 # overloaded host fenced sooner.
 masakari_cluster_token_ms: 5000
-# The days after which the engines delete finished notifications with their events and moves. 0 keeps them for ever.
-masakari_history_retention: 90
+# The days after which the engines delete finished notifications with their events and moves. 0 keeps them for ever. Empty: as
+# masakari_kvm_defaults says, which is 400 days.
+masakari_history_retention: "{{ '' if masakari_kvm_defaults else 90 }}"
+# Whether the alert program gets a few messages for each incident, in place of one for each recovery and each finding. It is true
+# with masakari_kvm_defaults.
+masakari_alerts_incidents: "{{ true if masakari_kvm_defaults else false }}"
+# Whether a host with a Ceph pool writes a storage heartbeat. It is true with masakari_kvm_defaults or masakari_ceph_fencing_key.
+masakari_storage_heartbeat: "{{ true if masakari_kvm_defaults or _masakari_kvm_uses_ceph else false }}"
+# Whether Ceph's blocklist counts as proof when no power device fences a host. Its old guests can still use the network. It is true
+# with masakari_ceph_fencing_key, unless all hosts run Ceph themselves.
+masakari_accept_blocklist: "{{ _masakari_kvm_uses_ceph and false in _masakari_kvm_ceph.hosts.values() | map(attribute='has_daemons') | list }}"
 # The address at which the services serve metrics, if masakari_metrics_enabled is true. By default it is the one that the host's name
 # resolves to.
 masakari_metrics_bind_address: "{{ _masakari_kvm_site.addresses[inventory_hostname] }}"

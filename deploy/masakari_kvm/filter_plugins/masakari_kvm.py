@@ -8,11 +8,16 @@ import runpy
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from ansible.module_utils.parsing.convert_bool import boolean
+
 Data = Mapping[str, Any]
 ByHost = Mapping[str, Data]
 
 PAGE = "docs/install/libvirt.md"
+CLUSTERS_PAGE = "docs/install/libvirt-clusters.md"
 CLUSTER = "kvm"
+# The variables that choose the set-up, and their values.
+CHOICES = {"masakari_kvm_defaults": ["0.7"], "masakari_kvm_cluster_mode": ["engine", "cluster"]}
 MIN_HOSTS, MAX_HOSTS = 3, 16
 OLDEST_DEBIAN = 12
 SECRET = re.compile("passw|secret|token|community|hexadecimal")
@@ -74,7 +79,7 @@ def inventory_problems(results: ByHost, devices: ByHost, storage: str) -> list[s
     if not MIN_HOSTS <= len(results) <= MAX_HOSTS:
         problems.append(
             f"The group kvm has {len(results)} hosts, and needs {MIN_HOSTS} to {MAX_HOSTS}: fewer"
-            " lose their majority when one fails, and Corosync is not made for more.")
+            " lose their majority when one fails, and Galera and Corosync are not made for more.")
     if not storage:
         problems.append("masakari_kvm_storage is not set. Set it to the directory that all hosts"
                         " share, such as /srv/kvm.")
@@ -84,6 +89,34 @@ def inventory_problems(results: ByHost, devices: ByHost, storage: str) -> list[s
             " digits and the characters . _ + @ -. Mount the shared file system on all hosts, and"
             " name that directory, such as /srv/kvm.")
     return problems
+
+
+def set_up_problems(hostvars: Sequence[Data]) -> list[str]:
+    """What is wrong with the variables that choose the set-up."""
+    problems = []
+    for name, known in CHOICES.items():
+        values = {str(host.get(name) or "") for host in hostvars}
+        if unknown := sorted(values - {"", *known}):
+            problems.append(f"{name} is \"{unknown[0]}\", which does not exist. Set it to"
+                            f" {' or '.join(known)}.")
+        elif len(values) > 1:
+            problems.append(f"{name} differs between the hosts. Set it once, for the group kvm.")
+    if any(host.get("masakari_defaults") for host in hostvars):
+        problems.append("masakari_defaults is a variable of OpenStack-Ansible. For these hosts,"
+                        " set masakari_kvm_defaults in its place.")
+    return problems
+
+
+def cluster_variable_problems(hostvars: Sequence[Data]) -> list[str]:
+    """The variables that would have no effect without a cluster."""
+    is_set = {
+        "masakari_watchdog": any(boolean(host.get("masakari_watchdog", False), strict=False)
+                                 for host in hostvars),
+        "masakari_cluster_second_address": any(host.get("masakari_cluster_second_address")
+                                               for host in hostvars)}
+    return [f"{name} needs a cluster, and these hosts get none. Remove it, or set"
+            f" masakari_kvm_cluster_mode: cluster; see {CLUSTERS_PAGE}."
+            for name, value in is_set.items() if value]
 
 
 def package_problems(directory: str, paths: Iterable[str], wanted: Iterable[str]) -> list[str]:
@@ -101,6 +134,17 @@ def package_problems(directory: str, paths: Iterable[str], wanted: Iterable[str]
 # ---- fence devices
 
 
+def _agent_options(device: Data) -> dict[str, str]:
+    """Without the parameters that only Pacemaker knows."""
+    return {key: _text(value) for key, value in device.items() if not key.startswith("pcmk_")}
+
+
+def fence_sections(devices: ByHost) -> ByHost:
+    """The sections of fencing.conf. The quotes keep the blanks and # of a password."""
+    return {name: {key: f'"{value}"' for key, value in _agent_options(device).items()}
+            for name, device in devices.items()}
+
+
 def queries(devices: ByHost, asker: str) -> list[Data]:
     """What one host asks the devices of the others. Only one host logs in to each, so that a wrong
     password does not lock the account."""
@@ -108,11 +152,11 @@ def queries(devices: ByHost, asker: str) -> list[Data]:
     following = names[(names.index(asker) + 1) % len(names)]
     found: list[Data] = []
     for name in names:
-        options = {key: _text(value) for key, value in devices[name].items()
-                   if key != "agent" and not key.startswith("pcmk_")}
+        options = _agent_options(devices[name])
+        agent = options.pop("agent")
         secrets = {key: options.pop(key) for key in list(options) if SECRET.search(key)}
         if name != asker:
-            found.append({"host": name, "agent": devices[name]["agent"], "options": options,
+            found.append({"host": name, "agent": agent, "options": options,
                           "secrets": secrets, "login": name == following})
     return found
 
@@ -141,6 +185,26 @@ def device_problems(answers: ByHost) -> list[str]:
     return [f"{host}: " + DEVICE_FAULTS[kind].format(askers=", ".join(names), agent=agent,
                                                      cause=cause)
             for (host, kind, agent, cause), names in sorted(askers.items())]
+
+
+def ceph(hostvars: ByHost) -> Data:
+    """For masakari_ceph_fencing_key: the problems, and the hosts as the filter
+    masakari_ceph_sections takes them."""
+    hosts, problems = {}, []
+    for name, variables in hostvars.items():
+        found = variables["_masakari_kvm_ceph_survey"]["ceph"]
+        listed = variables.get("masakari_ceph_addresses")
+        hosts[name] = {"addresses": _text(listed).split(",") if listed else found["addresses"],
+                       "has_daemons": found["has_daemons"]}
+        if not found["conf"]:
+            problems.append((name, "masakari_ceph_fencing_key is set, but it has no"
+                             " /etc/ceph/ceph.conf that names a cluster. Put the output of `ceph"
+                             " config generate-minimal-conf` there, or remove the key."))
+        if not re.fullmatch(r"A[A-Za-z0-9+/]{37,}={0,2}",
+                            str(variables.get("masakari_ceph_fencing_key", "")).strip()):
+            problems.append((name, "masakari_ceph_fencing_key is no key of Ceph. Set it, for the"
+                             " group kvm, to what `ceph auth get-key client.fence` prints."))
+    return {"hosts": hosts, "problems": _grouped(problems)}
 
 
 # ---- the hosts
@@ -231,13 +295,49 @@ def _node_ids(surveys: ByHost) -> dict[str, int]:
     return {name: ids[name] if name in ids else next(free) for name in surveys}
 
 
+def _is_in_cluster(survey: Data) -> bool:
+    """Debian's packages start a cluster on the loopback interface, which does not count."""
+    return any(node["address"] != "127.0.0.1" for node in survey["cluster"]["nodes"])
+
+
+def _has_playbooks_cluster(survey: Data) -> bool:
+    return _is_in_cluster(survey) and not survey["has_foreign_cluster"]
+
+
+def _undecided_mode_problems(surveys: ByHost) -> Iterator[tuple[str, str]]:
+    """Pacemaker might fence beside the engines, so only the operator can choose the mode."""
+    for name, survey in surveys.items():
+        if _is_in_cluster(survey) and survey["has_foreign_cluster"]:
+            yield name, (f"it is a member of the Corosync cluster {survey['cluster']['name']},"
+                         " which this playbook has not configured. Take it out of that cluster,"
+                         " and remove /etc/corosync/corosync.conf. If that cluster fences no host,"
+                         " you can keep it with masakari_kvm_cluster_mode: engine.")
+
+
+def _engine_mode_problems(surveys: ByHost) -> Iterator[tuple[str, str]]:
+    for name, survey in surveys.items():
+        if _has_playbooks_cluster(survey):
+            yield name, ("masakari_kvm_cluster_mode is engine, but the host still has the cluster"
+                         f" of this playbook. Follow \"Remove the cluster\" in {CLUSTERS_PAGE}, or"
+                         " remove that variable.")
+        if survey["has_foreign_devices"]:
+            yield name, ("/etc/masakari/fencing.conf was not written by this playbook, which would"
+                         " replace it. Put its devices into masakari_engine_fence_devices, and"
+                         " rename the file.")
+
+
+def _inventory_gaps(surveys: ByHost, members: list[str]) -> Iterator[tuple[str, str]]:
+    in_segment = [name for survey in surveys.values() for name in survey["segment_hosts"]]
+    for name in (name for name in members + in_segment if name not in surveys):
+        yield name, ("it is in the cluster or in a segment, but not in the inventory. Put it back,"
+                     f" or follow \"Add or remove a host\" in {PAGE}.")
+
+
 def _cluster_problems(surveys: ByHost) -> Iterator[tuple[str, str]]:
     addresses, members = _addresses(surveys), _members(surveys)
     for name, survey in surveys.items():
         cluster = survey["cluster"]
-        # Debian's packages start a cluster on the loopback interface.
-        if cluster["name"] != CLUSTER and any(
-                node["address"] != "127.0.0.1" for node in cluster["nodes"]):
+        if cluster["name"] != CLUSTER and _is_in_cluster(survey):
             yield name, (f"it is a member of the Corosync cluster {cluster['name']}. Take it out of"
                          " that cluster, and remove /etc/corosync/corosync.conf.")
     known = {node["name"]: node["address"]
@@ -246,10 +346,6 @@ def _cluster_problems(surveys: ByHost) -> Iterator[tuple[str, str]]:
         if known[name] != name and addresses[name] - {known[name], None}:
             yield name, (f"the cluster has it at {known[name]}, and its name resolves to another"
                          " address. Correct the name, or remove the host and add it again.")
-    in_segment = [name for survey in surveys.values() for name in survey["segment_hosts"]]
-    for name in (name for name in members + in_segment if name not in surveys):
-        yield name, ("it is in the cluster or in a segment, but not in the inventory. Put it back,"
-                     f" or follow \"Add or remove a host\" in {PAGE}.")
     new = [name for name in surveys if name not in known]
     if members and len(members) <= len(surveys) // 2:
         for name in new:
@@ -274,17 +370,23 @@ def _database_problems(surveys: ByHost) -> Iterator[tuple[str, str]]:
 
 
 def site(hosts: Sequence[str], results: Iterable[Data], markers: Iterable[Data],
-         own_addresses: Iterable[list[str]], storage: str) -> Data:
+         own_addresses: Iterable[list[str]], storage: str, mode: str) -> Data:
     """The problems of the hosts, and what the playbook needs if there are none. For each host,
-    `results` has that of masakari_kvm_survey, and `markers` the stat of the first host's file."""
+    `results` has that of masakari_kvm_survey, and `markers` the stat of the first host's file.
+    With an empty `mode`, the hosts keep the playbook's cluster, and otherwise get none."""
     surveys = {name: {**result, "own_addresses": own,
                       "sees_first": marker["stat"]["exists"] if "stat" in marker else None}
                for name, result, marker, own in zip(hosts, results, markers, own_addresses)}
     outside = [name for name in hosts if not surveys[name]["database"]["is_in_cluster"]]
+    has_cluster = mode == "cluster" if mode else any(map(_has_playbooks_cluster, surveys.values()))
     return {
         "problems": _grouped(itertools.chain(
             _name_problems(surveys), _storage_problems(surveys, storage), _key_problems(surveys),
-            _cluster_problems(surveys), _database_problems(surveys))),
+            () if mode else _undecided_mode_problems(surveys),
+            _cluster_problems(surveys) if has_cluster else _engine_mode_problems(surveys),
+            _inventory_gaps(surveys, _members(surveys) if has_cluster else []),
+            _database_problems(surveys))),
+        "has_cluster": has_cluster,
         "addresses": {name: next(iter(found)) for name, found in _addresses(surveys).items()},
         "node_ids": _node_ids(surveys),
         "members": _members(surveys),
@@ -296,6 +398,15 @@ def site(hosts: Sequence[str], results: Iterable[Data], markers: Iterable[Data],
 
 
 # ---- files and reports
+
+
+def given(sections: ByHost) -> ByHost:
+    """Without the empty options, and the sections that have only such. Before Ansible 2.19, a
+    template cannot have the value null."""
+    kept = {section: {name: value for name, value in options.items() if value != ""}
+            for section, options in sections.items()}
+    return {section: options for section, options in kept.items()
+            if options or not sections[section]}
 
 
 def ini(sections: ByHost, header: str) -> str:
@@ -326,6 +437,7 @@ class FilterModule:
     def filters(self) -> dict[str, Callable[..., Any]]:
         """The filters by name."""
         functions: list[Callable[..., Any]] = [
-            inventory_problems, INVENTORY["misspellings"], package_problems, queries,
-            device_problems, site, ini, findings]
+            inventory_problems, set_up_problems, cluster_variable_problems,
+            INVENTORY["misspellings"], package_problems, fence_sections, queries, device_problems,
+            ceph, site, given, ini, findings]
         return {f"masakari_kvm_{function.__name__}": function for function in functions}

@@ -64,6 +64,7 @@ ARGUMENTS = {
     "header": {"type": "str", "required": True},
 }
 CONFIGURATIONS = ("/etc/masakari/masakari.conf", "/etc/masakarimonitors/masakarimonitors.conf")
+COROSYNC_CONF, FENCING_CONF = "/etc/corosync/corosync.conf", "/etc/masakari/fencing.conf"
 DATABASES = pathlib.Path("/var/lib/mysql")
 MARIADBS_OWN = {"mysql", "performance_schema", "sys", "test", "lost+found"}
 STORAGE_TIMEOUT_S = 30
@@ -146,7 +147,7 @@ def parse_corosync(text: str) -> dict[str, Any]:
 
 def survey_cluster(module: AnsibleModule) -> dict[str, Any]:
     """Corosync's configuration, and the members that it sees if it runs."""
-    cluster = parse_corosync(read("/etc/corosync/corosync.conf"))
+    cluster = parse_corosync(read(COROSYNC_CONF))
     joined = re.findall(r"runtime\.members\.(\d+)\.status \(str\) = joined",
                         output(module, "corosync-cmapctl", "runtime.members."))
     return {**cluster,
@@ -170,6 +171,11 @@ def digest(path: str | pathlib.Path) -> str | None:
     return hashlib.sha256(text.encode()).hexdigest() if text else None
 
 
+def is_foreign(path: str, header: str) -> bool:
+    """Whether the file exists, and the playbook has not written it."""
+    return os.path.exists(path) and not read(path).startswith(header)
+
+
 def segment_hosts(module: AnsibleModule) -> list[str]:
     """The hosts that Masakari has, if it is set up."""
     said = output(module, "masakari-status", "hosts", "--stored", "--json")
@@ -191,8 +197,9 @@ def main() -> None:
         lockspace=lockspace[-1] if lockspace else None,
         kept_authority=digest(keys / "ca.pem") if (keys / "ca.key").exists() else None,
         used_authority=digest("/etc/pki/CA/cacert.pem"),
-        foreign_files=[path for path in CONFIGURATIONS
-                       if os.path.exists(path) and not read(path).startswith(wanted["header"])],
+        foreign_files=[path for path in CONFIGURATIONS if is_foreign(path, wanted["header"])],
+        has_foreign_devices=is_foreign(FENCING_CONF, wanted["header"]),
+        has_foreign_cluster=is_foreign(COROSYNC_CONF, wanted["header"]),
         cluster=survey_cluster(module), database=database,
         segment_hosts=segment_hosts(module) if database["is_in_cluster"] else [])
 

@@ -17,6 +17,7 @@
       {{
         dict(_masakari_kvm_hosts | zip(_masakari_kvm_hostvars | map(attribute='_masakari_kvm_facts', default={})))
           | masakari_kvm_inventory_problems(_masakari_kvm_devices, _masakari_kvm_storage)
+          + _masakari_kvm_hostvars | masakari_kvm_set_up_problems
           + _masakari_kvm_hostvars | map('list') | flatten | masakari_kvm_misspellings(
               lookup('ansible.builtin.file', role_path ~ '/defaults/main.yml', role_path ~ '/../os_masakari/defaults/main.yml'))
       }}
@@ -79,7 +80,8 @@
       {{
         _masakari_kvm_hosts | masakari_kvm_site(_masakari_kvm_hostvars | map(attribute='_masakari_kvm_survey'),
           _masakari_kvm_hostvars | map(attribute='_masakari_kvm_marker'),
-          _masakari_kvm_hostvars | map(attribute='ansible_facts.all_ipv4_addresses', default=[]), _masakari_kvm_storage)
+          _masakari_kvm_hostvars | map(attribute='ansible_facts.all_ipv4_addresses', default=[]), _masakari_kvm_storage,
+          _masakari_kvm_wanted_mode)
       }}
   run_once: true
 
@@ -93,9 +95,14 @@
     _masakari_kvm_problems: >-
       {{
         _masakari_kvm_site.problems
+          + ([] if _masakari_kvm_has_cluster else _masakari_kvm_hostvars | masakari_kvm_cluster_variable_problems)
           + dict(_masakari_kvm_hosts | zip(_masakari_kvm_hostvars | map(attribute='_masakari_kvm_answers'))) | masakari_kvm_device_problems
           + _masakari_kvm_hostvars | map(attribute='_masakari_kvm_lacks') | flatten | unique
       }}
+
+- name: Check Ceph
+  ansible.builtin.include_tasks: check_ceph.yml
+  when: _masakari_kvm_uses_ceph
 
 - name: Check the second link of Corosync
   ansible.builtin.include_role:

@@ -9,7 +9,7 @@
       ansible.builtin.copy:
         content: >-
           {{
-            _masakari_kvm_sections | combine(lookup('ansible.builtin.vars', _masakari_kvm_overrides), recursive=true)
+            _masakari_kvm_sections | masakari_kvm_given | combine(lookup('ansible.builtin.vars', _masakari_kvm_overrides), recursive=true)
               | masakari_kvm_ini(_masakari_kvm_header ~ ' Put your own options into ' ~ _masakari_kvm_overrides ~ '.')
           }}
         dest: "{{ _masakari_kvm_file }}"

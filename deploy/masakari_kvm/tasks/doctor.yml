@@ -1,6 +1,13 @@
 ---
 # SPDX-License-Identifier: Apache-2.0
 
+- name: Check that alerts reach the operator
+  ansible.builtin.include_role:
+    name: os_masakari
+    tasks_from: masakari_test_alerts.yml
+  vars:
+    masakari_require_alerts: "{{ _masakari_kvm_requires.alerts }}"
+
 # The first command checks what the engine sees, and the second what only root on the host can see. Services that have just started
 # need some seconds to see one another.
 - name: Run masakari-status doctor on each host
@@ -32,6 +39,9 @@
       ansible.builtin.include_role:
         name: os_masakari
         tasks_from: masakari_protection.yml
+      vars:
+        masakari_require_alerts: "{{ _masakari_kvm_requires.alerts }}"
+        masakari_require_fencing: "{{ _masakari_kvm_requires.fencing }}"
 
     - name: Fail because doctor has found problems
       ansible.builtin.fail:

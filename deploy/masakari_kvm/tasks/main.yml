@@ -22,7 +22,12 @@
   ansible.builtin.import_tasks: database.yml
 
 - name: Form the cluster
-  ansible.builtin.import_tasks: cluster.yml
+  ansible.builtin.include_tasks: cluster.yml
+  when: _masakari_kvm_has_cluster
+
+- name: Give the engines the fence devices
+  ansible.builtin.include_tasks: fencing.yml
+  when: not _masakari_kvm_has_cluster
 
 - name: Configure and start Masakari
   ansible.builtin.import_tasks: masakari.yml

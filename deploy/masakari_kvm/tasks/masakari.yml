@@ -58,11 +58,11 @@
     _masakari_kvm_file: "{{ masakari_monitor_etc_dir }}/masakarimonitors.conf"
     _masakari_kvm_sections: "{{ _masakari_kvm_monitors_conf }}"
     _masakari_kvm_overrides: masakari_monitors_conf_overrides
-    _masakari_kvm_readers: masakari-hostmonitor masakari-instancemonitor
+    _masakari_kvm_readers: "{{ _masakari_kvm_monitors | join(' ') }}"
 
 - name: Start the monitors
   ansible.builtin.script:
     cmd: apply.sh {{ item }} {{ masakari_monitor_etc_dir }}/masakarimonitors.conf
-  loop: [masakari-hostmonitor, masakari-instancemonitor]
+  loop: "{{ _masakari_kvm_monitors }}"
   register: _masakari_kvm_applied
   changed_when: "'changed:' in _masakari_kvm_applied.stdout"

@@ -8,7 +8,13 @@
 
 - name: Install the fence agents
   ansible.builtin.apt:
-    name: "{{ masakari_fence_packages + _masakari_kvm_agents | masakari_agent_tools('Debian') }}"
+    name: >-
+      {{
+        masakari_fence_packages + _masakari_kvm_agents | masakari_agent_tools('Debian')
+          + ([] if _masakari_kvm_has_cluster else _masakari_engine_agent_packages + _masakari_engine_packages)
+      }}
+  vars:
+    _masakari_engine_devices: "{{ _masakari_kvm_engine_devices }}"
 
 # Without its agent, a device was only asked for a sign of life.
 - name: Check the passwords of the fence devices
@@ -27,7 +33,7 @@
           {{ dict(_masakari_kvm_hosts | zip(_masakari_kvm_hostvars | map(attribute='_masakari_kvm_logins'))) | masakari_kvm_device_problems }}
         _masakari_kvm_so_far: Only the fence agents were installed.
 
-- name: Install libvirt, QEMU, Corosync, Pacemaker and MariaDB
+- name: Install the packages of Debian
   ansible.builtin.apt:
     name: "{{ _masakari_kvm_debian_packages }}"
 

@@ -61,6 +61,11 @@ for attempt in 1 2 3 4 5 6 7 8 9 10; do  # its last processes may still be endin
 done
 """
 
+FREEZE = """
+mount -t cgroup2 cgroup2 /sys/fs/cgroup
+echo 1 >/sys/fs/cgroup/{group}/cgroup.freeze
+"""
+
 # The host is frozen meanwhile, so that the copy of a database is one that it can recover from.
 SAVE = """
 mount -t cgroup2 cgroup2 /sys/fs/cgroup
@@ -172,6 +177,11 @@ class BootedHost:
             self._container.kill()
             self._container.wait(timeout=60)
         self._init = None
+
+    def freeze(self) -> None:
+        """Stops every process until crash(). Its kernel still answers on the network."""
+        subprocess.run(["unshare", "--mount", "--cgroup", "sh", "-ec",
+                        FREEZE.format(group=self._group)], check=True, timeout=60)
 
     def forget(self):
         """Removes what the kernel keeps of it."""
