@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The cluster of the compute hosts: Corosync alone as docs/install/openstack.md has it, or
-Pacemaker from the template, the variables and the module of the Ansible role itself."""
+"""The cluster of the compute hosts: Corosync alone as docs/install/openstack-clusters.md has it,
+or Pacemaker from the template, the variables and the module of the Ansible role itself."""
 import json
 import os
 import pathlib

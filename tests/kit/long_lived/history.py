@@ -6,7 +6,7 @@ import time
 from kit.long_lived.events import EVENTS
 from kit.long_lived.judge import Judge
 from kit.long_lived.messages import Messages
-from kit.long_lived.modes import Mode
+from kit.long_lived.modes import WITH_CEPH, WITHOUT_CEPH, Mode
 from kit.long_lived.runbook import Runbook
 from kit.long_lived.scene import Event, Scene
 from kit.long_lived.site import Site
@@ -14,17 +14,28 @@ from kit.long_lived.waiting import leave_instance_waiting
 
 MAX_HOSTS_OUT = 4  # of nine, so that a cluster keeps its quorum
 MAX_EVENTS_IN_ROUND = 4
+# The events of the mode with Ceph are long. It gets these as well, and so many that its seed draws.
+BASIC_EVENTS, DRAWN_EVENTS = ("host_freezes", "instance_crashes", "rack_switch_restarts"), 2
 History = list[list[Event]]
 
 
 def deal(seed: int) -> dict[Mode, list[Event]]:
     """Shares the events out, so that the default histories together have all of them."""
     hands = {mode: [one for one in EVENTS.values() if one.in_each_mode and mode in one.modes]
-             for mode in Mode}
-    rest = [one for one in EVENTS.values() if not one.in_each_mode]
-    random.Random(seed).shuffle(rest)
-    for one in sorted(rest, key=lambda one: len(one.modes)):  # those with little choice first
-        min((hands[mode] for mode in one.modes), key=len).append(one)
+             for mode in WITHOUT_CEPH}
+
+    def choices(one: Event) -> list[list[Event]]:
+        return [hands[mode] for mode in one.modes if mode in WITHOUT_CEPH]
+
+    rest = [one for one in EVENTS.values() if not one.in_each_mode and choices(one)]
+    dice = random.Random(seed)
+    dice.shuffle(rest)
+    for one in sorted(rest, key=lambda one: len(choices(one))):  # those with little choice first
+        min(choices(one), key=len).append(one)
+    for mode in WITH_CEPH:
+        own = [one for one in EVENTS.values() if not choices(one) or one.name in BASIC_EVENTS]
+        hands[mode] = own + dice.sample([one for one in EVENTS.values()
+                                         if mode in one.modes and one not in own], DRAWN_EVENTS)
     return hands
 
 

@@ -89,7 +89,7 @@ def event(modes: tuple[Mode, ...] = ALL_MODES, hosts: int = 0, needs_green: bool
     modes: where it can happen.
     hosts: how many hosts it may take out of service.
     needs_green: it happens only after a repair, and not on top of other events.
-    in_each_mode: a default history has it in all of its modes, and not just in one.
+    in_each_mode: a default history has it in all of its modes without Ceph, not just in one.
     """
     def register(play: Play) -> Play:
         EVENTS[play.__name__] = Event(play.__name__, play, modes, hosts, needs_green, in_each_mode)

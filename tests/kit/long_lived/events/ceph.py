@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the recommended set-up does differently: the storage heartbeat tells whether a missing host
 still works, Ceph fences where no BMC answers, and no local disk is given up."""
+import time
+
 from kit.long_lived import network
 from kit.long_lived.events.switches import LONG_OUTAGE_S
 from kit.long_lived.hypervisor import Disk
@@ -50,11 +52,14 @@ def management_cable_is_pulled(scene: Scene) -> None:
 
 @event(modes=WITH_CEPH, needs_green=True)
 def management_switch_fails(scene: Scene) -> None:
-    """All hosts lose their management network for longer than storm_window."""
-    hosts = scene.working_hosts()
+    """All hosts lose their management network for longer than storm_window, and Ceph stalls."""
+    hosts, end = scene.working_hosts(), time.monotonic() + LONG_OUTAGE_S
     for machine in hosts:
         machine.connect(False)
-    scene.judge.let_pass(LONG_OUTAGE_S)
+    wait_for_isolation(scene, *hosts)
+    with scene.storage.ceph.stalled():
+        scene.judge.let_pass(OUTAGE_S)
+    scene.judge.let_pass(max(end - time.monotonic(), OUTAGE_S))
     wait_for_isolation(scene, *hosts)
     for machine in hosts:
         machine.connect(True)
@@ -134,18 +139,6 @@ def control_plane_is_cut_off(scene: Scene) -> None:
     scene.judge.wait("the evacuation", lambda: not scene.cloud.down())
     for control in scene.site.controls:
         control.connect_storage(True)
-
-
-@event(hosts=1, modes=WITH_CEPH, needs_green=True)
-def ceph_stalls(scene: Scene) -> None:
-    """No host can write its heartbeat for two minutes, while one of them is isolated."""
-    machine = scene.host()
-    machine.connect(False)
-    wait_for_isolation(scene, machine)
-    with scene.storage.ceph.stalled():
-        scene.judge.let_pass(OUTAGE_S)
-    scene.judge.let_pass(OUTAGE_S / 2)
-    machine.connect(True)
 
 
 @event(hosts=1, modes=WITH_CEPH, needs_green=True)
