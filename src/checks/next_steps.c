@@ -218,6 +218,16 @@ say_consequences(GString *text, const MskStepFacts *facts, MskRemedyKind kind)
         say_of(text, facts->without_room, "will stay down, for lack of a suitable host");
         return true;
     }
+    if ((kind == MSK_DO_RESUME || kind == MSK_DO_RELEASE) && msk_host_is_proven_off(facts->host)) {
+        bool frees_others = kind == MSK_DO_RESUME && facts->overview->troubled->len > 1;
+
+        g_string_printf(text, "The engine then evacuates %s, which is off.", name);
+        say_losses(text, facts);
+        g_string_append(text, frees_others ? " The other hosts that the pause holds are recovered "
+                                             "too, and may be powered off for that."
+                                           : "");
+        return frees_others || facts->instances == NULL || has_any(facts->losing_disks);
+    }
     switch (kind) {
     case MSK_DO_CONFIRM_OFF:
         g_string_printf(text, "The engine evacuates %s on your word.", name);
@@ -258,7 +268,7 @@ say_consequences(GString *text, const MskStepFacts *facts, MskRemedyKind kind)
         say_of(text, facts->instances, "can then start there again");
         if (facts->has_overridable) {
             g_string_append(text, " Once it is powered on, the waiting instances start on that "
-                                  "host, and can no longer be evacuated.");
+                                  "host, and can be evacuated only if it does not boot.");
         }
         say_old_disks(text, facts);
         if (facts->boot_warning != NULL) {
@@ -771,8 +781,7 @@ msk_next_steps_add_override(GPtrArray *steps, const MskHostRecord *host,
                             const MskListedInstance *instance)
 {
     MskNextStep *step = add_step(steps, ALTERNATIVE, msk_remedy(MSK_DO_EVACUATE, instance->uuid),
-                                 "If the instance cannot wait for the repair of its host. Decide "
-                                 "that before the host is powered on.");
+                                 "If the instance cannot wait for the repair of its host.");
 
     step->consequences = msk_printable(instance->override);
     step->failure_id = msk_host_failure_id(host);

@@ -76,7 +76,8 @@ typedef struct SimHost {
     bool is_behind_switch; /* that restarts, and is back within storm_window */
     bool has_wrong_device; /* another host has it too, or it is another machine's */
     bool has_slow_fence;
-    bool never_boots; /* although its device switches it on */
+    bool never_boots;       /* although its device switches it on */
+    bool hangs_in_firmware; /* such a host has power, although it counts as off */
     bool has_only_left_corosync;
     bool is_blocked;           /* by Ceph, so its guests write nothing */
     bool has_no_uplink;        /* its guests serve nobody */

@@ -169,6 +169,7 @@ boot(void *data)
     if (host->off && host->is_booting && host->n_deaths == n_deaths && !host->never_boots) {
         (cloud.is_libvirt ? sim_libvirt_boot : sim_power_on)(host);
     }
+    host->hangs_in_firmware = host->off && host->is_booting && host->never_boots;
     host->is_booting = false;
 }
 
@@ -201,14 +202,14 @@ switch_power(const MskFenceAgentRun *run, SimHost *host)
     }
     if (run->verb == MSK_FENCE_VERB_OFF) {
         check_power_off(host);
-        host->is_booting = false;
+        host->is_booting = host->hangs_in_firmware = false;
         sim_power_off(host);
     }
     if (run->verb == MSK_FENCE_VERB_ON && host->off && !host->is_booting) {
         check_power_on(host);
         sim_start_on_site(boot, host);
     }
-    if (run->verb != MSK_FENCE_VERB_STATUS || !host->off) {
+    if (run->verb != MSK_FENCE_VERB_STATUS || !host->off || host->hangs_in_firmware) {
         return MSK_FENCE_DONE;
     }
     host->reported_back_us = 0; /* that report says nothing of its next boot */

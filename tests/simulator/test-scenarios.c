@@ -1038,7 +1038,9 @@ happen(void *data)
     } else if (strcmp(words[2], "expect-outlook") == 0) {
         keep_checking_outlook(words + 3);
     } else if (strcmp(words[2], "expect-power") == 0) {
-        if (sim_find_host(words[3])->off != g_str_equal(words[4], "off")) {
+        const SimHost *host = sim_find_host(words[3]);
+
+        if ((host->off && !host->hangs_in_firmware) != g_str_equal(words[4], "off")) {
             sim_fail("the power of %s is not %s", words[3], words[4]);
         }
     } else if (strcmp(words[2], "ceph") == 0) {

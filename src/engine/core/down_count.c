@@ -231,11 +231,12 @@ follow_evacuation(const MskHostRecord *host, const GPtrArray *events, GPtrArray 
 }
 
 /* An instance that may still run needs no evacuation. */
-static bool
-list_overridable(MskDownHost *host, MskStore *store, const MskHostRecord *record, GError **error)
+static void
+list_overridable(MskDownHost *host, const MskHostOverview *overview, const MskHostRecord *record)
 {
-    MskRecordTime power_on_at = {0};
-
+    if (!msk_check_override(record, overview->work, overview->now, NULL)) {
+        return;
+    }
     for (unsigned i = 0; host->stored != NULL && i < host->stored->instances->len; i++) {
         MskListedInstance *one = g_ptr_array_index(host->stored->instances, i);
 
@@ -244,20 +245,12 @@ list_overridable(MskDownHost *host, MskStore *store, const MskHostRecord *record
             g_ptr_array_add(host->overridable, one);
         }
     }
-    if (host->overridable->len > 0 &&
-        msk_store_last_power_on(store, record->host->uuid, &power_on_at, error) != MSK_STORE_DONE) {
-        return false;
-    }
-    if (!msk_check_override(record, power_on_at, NULL)) {
-        g_ptr_array_set_size(host->overridable, 0);
-    }
-    return true;
 }
 
 /* @live: (transfer full) (nullable) */
 static bool
-read_host(MskDownList *self, MskStore *store, const MskHostRecord *record, GPtrArray *live,
-          GError **error)
+read_host(MskDownList *self, MskStore *store, const MskHostOverview *overview,
+          const MskHostRecord *record, GPtrArray *live, GError **error)
 {
     MskDownHost *host = add_host(self, record->host->uuid);
     g_autoptr(GPtrArray) uuids = live;
@@ -296,7 +289,8 @@ read_host(MskDownList *self, MskStore *store, const MskHostRecord *record, GPtrA
     for (unsigned i = 0; uuids != NULL && i < uuids->len; i++) {
         add_stranded(self, record, g_ptr_array_index(uuids, i));
     }
-    return list_overridable(host, store, record, error);
+    list_overridable(host, overview, record);
+    return true;
 }
 
 /* The last forecast says about how many instances a host has, and that a drained one has none. */
@@ -413,8 +407,8 @@ msk_down_list_read(MskDownList *self, MskStore *store, const MskHostOverview *ov
         const MskHostRecord *host = g_ptr_array_index(overview->troubled, i);
 
         if (msk_host_strands_instances(host) &&
-            !read_host(self, store, host, list_running != NULL ? list_running(data, host) : NULL,
-                       error)) {
+            !read_host(self, store, overview, host,
+                       list_running != NULL ? list_running(data, host) : NULL, error)) {
             return false;
         }
     }

@@ -402,12 +402,13 @@ finish(MskRecovery *recovery, bool reverted, const char *reason)
 }
 
 static bool
-has_excluded(const MskEvacuation *self)
+has_excluded(const MskEvacuation *self, bool only_running)
 {
     for (unsigned i = 0; self->instances != NULL && i < self->instances->len; i++) {
         const MskInstance *instance = g_ptr_array_index(self->instances, i);
 
-        if (msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION) {
+        if (msk_reason_type(instance->obstacle)->cause == MSK_CAUSE_EXCLUSION &&
+            (instance->should_run || !only_running)) {
             return true;
         }
     }
@@ -536,11 +537,13 @@ static bool
 store_down(MskEvacuation *self, const char *cause, const char *failure)
 {
     bool keeps_instances = failure != NULL || has_move(self, is_left_for_boot);
-    g_autoptr(MskHostRecord) to_power_on = keeps_instances ? read_if_powered_on_next(self) : NULL;
+    g_autoptr(MskHostRecord) to_power_on =
+        keeps_instances || has_excluded(self, true) ? read_if_powered_on_next(self) : NULL;
+    /* If the engine undertakes to bring excluded instances back, it also says when that fails. */
     Ending ending = {.input = MSK_INPUT_EVACUATED,
                      .cause = cause,
                      .has_open_moves = self->recovery->has_open_moves,
-                     .keeps_instances = keeps_instances,
+                     .keeps_instances = keeps_instances || to_power_on != NULL,
                      .powers_on = to_power_on != NULL,
                      .failure = failure,
                      .instances = self->instances};
@@ -571,7 +574,7 @@ end_evacuated(MskEvacuation *self)
     const char *reason = !evacuates ? "the flow evacuates nothing"
                          : has_move(self, is_left_for_boot)
                              ? "the instances that are left on it start there when it has booted"
-                         : has_excluded(self) ? "only excluded instances are left on it"
+                         : has_excluded(self, false) ? "only excluded instances are left on it"
                          : has_left_any(self)
                              ? "only instances that are not to be moved are left on it"
                          : has_moves ? "every instance was evacuated"

@@ -171,7 +171,7 @@ store_override(MskRecordChange *change, void *data)
     g_autofree char *listed_failure = msk_host_failure_id(self->found->host);
     GError **refusal = &self->command.refusal;
 
-    if (!msk_check_override(host, change->power_on_at, refusal) ||
+    if (!msk_check_override(host, change->open_work, change->now, refusal) ||
         !msk_is_same_failure(host, &self->command) ||
         !msk_check_failure(host, listed_failure, refusal) ||
         !check_instance(change, instance, refusal)) {
@@ -183,8 +183,12 @@ store_override(MskRecordChange *change, void *data)
     msk_record_change_add_event(change, MSK_EVENT_EXCLUSION_OVERRIDDEN,
                                 MSK_DETAILS("instance", instance->uuid, "name", instance->name,
                                             "cause", msk_reason_type(instance->obstacle)->text));
+    bool has_power_on_failed = msk_host_keeps_instances(host) && host->wait_until.wall_us == 0;
+
     /* At once, so that the host is not powered on meanwhile. Its evacuation may still be open. */
-    (void) msk_host_recover_again(change, "an operator wants one of its instances evacuated");
+    if (msk_host_recover_again(change, "an operator wants one of its instances evacuated")) {
+        msk_liveness_add_power_on(host, change->power_on_at, has_power_on_failed);
+    }
     msk_host_record_add_override(host, instance->uuid);
     host->attempts.next = change->now; /* see msk_end_host_attempt() */
     return true;

@@ -357,6 +357,23 @@ msk_liveness_add_power(MskHostRecord *record, MskRecordTime now)
     }
 }
 
+void
+msk_liveness_add_power_on(MskHostRecord *record, MskRecordTime ordered_at, bool has_failed)
+{
+    MskProof proof = msk_host_proof(record);
+
+    if (!msk_is_later(ordered_at,
+                      msk_later_of(record->evacuating_at, record->evidence.missing_since))) {
+        return;
+    }
+    if (msk_proof_stays_off(&proof)) {
+        msk_host_record_forget_proof(record);
+    }
+    if (!has_failed) {
+        record->power.started_at = msk_later_of(record->power.started_at, ordered_at);
+    }
+}
+
 bool
 msk_liveness_add_no_power(MskHostRecord *record, MskRecordTime now)
 {

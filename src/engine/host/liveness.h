@@ -54,6 +54,11 @@ void msk_liveness_request_fence(MskHostRecord *record, MskFenceWish wish);
  *  that it is off. */
 void msk_liveness_add_power(MskHostRecord *record, MskRecordTime now);
 
+/** msk_liveness_add_power_on: a host whose power-on was ordered after its last evacuation began has
+ *  to be proven off again, even if its agent has failed. @ordered_at: or 0. Its time to boot counts
+ *  from then, and it gets none if that power-on @has_failed. */
+void msk_liveness_add_power_on(MskHostRecord *record, MskRecordTime ordered_at, bool has_failed);
+
 /** msk_liveness_heeds_beat: whether its storage heartbeat could keep the host from being fenced. */
 bool msk_liveness_heeds_beat(const MskHostRecord *record);
 

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/host/override.h"
 
+#include "base/datetime.h"
 #include "base/error.h"
 #include "engine/host/liveness.h"
 #include "engine/host/remedy.h"
+#include "store/records/work.h"
 
 /* Returns: false. */
 static bool
@@ -18,16 +20,25 @@ refuse(const MskHostRecord *host, const char *cause, const char *remedy, MskReme
 }
 
 bool
-msk_check_override(const MskHostRecord *host, MskRecordTime power_on_at, GError **error)
+msk_check_override(const MskHostRecord *host, const GPtrArray *open_work, MskRecordTime now,
+                   GError **error)
 {
     if (msk_host_is_alive(host)) {
         return refuse(host, "is up", "Its instances start there", MSK_DO_NOTHING, error);
     }
-    /* The host may start the instance at any moment, or would lose its power while it boots. */
-    if (msk_is_later(power_on_at, host->evidence.missing_since)) {
-        return refuse(host, "was ordered to power on, so its instances start there",
-                      "If it does not boot, make sure that it is off, and use 'openstack server "
-                      "evacuate'",
+    if (msk_host_is_being_powered_on(host, now)) {
+        g_autofree char *date = msk_datetime_format_sql(host->wait_until.wall_us);
+        g_autofree char *remedy =
+            g_strdup_printf("If it has not booted by %.19s UTC, run the command again", date);
+
+        return refuse(host, "is being powered on, so its instances start there", remedy,
+                      MSK_DO_NOTHING, error);
+    }
+    /* It could take effect just after a device has said that the host is off. */
+    if (msk_work_find(open_work, MSK_WORK_POWER_ON, host->host->uuid) != NULL) {
+        return refuse(host, "is being powered on, or waits for that",
+                      "'masakari-status work' shows the power-on, and 'masakari-manage work "
+                      "cancel' withdraws it",
                       MSK_DO_NOTHING, error);
     }
     if (host->wish.maintenance) {

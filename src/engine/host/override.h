@@ -15,6 +15,6 @@
 #include "store/records/host_record.h"
 
 /** msk_check_override: whether the host takes an override now.
- *  @power_on_at: when its last power-on was ordered, or 0.
- *  @error: %MSK_ERROR_CONFLICT. */
-bool msk_check_override(const MskHostRecord *host, MskRecordTime power_on_at, GError **error);
+ *  @open_work: (element-type MskWork) @error: %MSK_ERROR_CONFLICT. */
+bool msk_check_override(const MskHostRecord *host, const GPtrArray *open_work, MskRecordTime now,
+                        GError **error);

@@ -156,7 +156,7 @@ static const MskWaitType types[MSK_N_WAITS] = {
     [MSK_WAIT_START_ORDER] = {.name = MSK_WAITS_FOR_START_ORDER},
     [MSK_WAIT_BOOT] =
         {.name = MSK_WAITS_FOR_BOOT,
-         .outlook = "The instances that are left on it cannot be evacuated. They stay down until "
+         .outlook = "The instances that are left on it are not evacuated. They stay down until "
                     "it has booted.",
          .timed_outlook =
              "It is being powered on. The engine then starts the instances that are left on it."},
@@ -374,8 +374,11 @@ msk_host_wait(const MskHostRecord *record, MskRecordTime now)
 
     if (kind == MSK_WAIT_NEXT_ATTEMPT) {
         wait.until = msk_to_wall(record->attempts.next, record->ahead_us);
-    } else if (kind == MSK_WAIT_BOOT) {
-        wait.until = msk_host_is_being_powered_on(record, now) ? record->wait_until : wait.until;
+    } else if (kind == MSK_WAIT_BOOT && msk_host_is_being_powered_on(record, now)) {
+        wait.until = record->wait_until;
+    } else if (kind == MSK_WAIT_BOOT && record->wait_until.wall_us != 0) {
+        wait.outlook = "It was powered on, but has not booted. The instances that are left on it "
+                       "are not evacuated.";
     } else if (type->name != NULL || kind == MSK_WAIT_SILENCE) {
         wait.until = record->wait_until;
     }

@@ -18,6 +18,7 @@
 #include "engine/plan/survey.h"
 #include "engine/planned/work_commands.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/stranded.h"
 #include "store/records/event_rows.h"
 #include "store/records/instance_records.h"
 #include "store/records/storage_reports.h"
@@ -343,17 +344,36 @@ store_emptied(MskRecordChange *change, void *seen)
     return true;
 }
 
+/* An excluded instance has no record while its host is down. */
+static bool
+may_have_excluded(MskStore *store, const MskHostRecord *record)
+{
+    g_autoptr(MskStrandedList) list = NULL;
+
+    if (msk_store_stranded(store, record->host->uuid, &list, NULL) != MSK_STORE_DONE ||
+        list == NULL || msk_is_later(record->since, list->listed_at)) {
+        return true;
+    }
+    for (unsigned i = 0; i < list->instances->len; i++) {
+        if (((const MskListedInstance *) g_ptr_array_index(list->instances, i))->should_run) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The instances that waited for its boot were stopped, deleted, given up or moved by hand. What
  * fails is tried again by the next job. */
 static void
-end_wait_for_boot(const MskJob *job, MskHostRecord *record)
+end_wait_for_boot(const MskJob *job, const MskHostSettings *settings, MskHostRecord *record)
 {
     const MskRecordScope scope = {.host_uuid = record->host->uuid};
     g_autoptr(GPtrArray) down = NULL;
 
     if (msk_host_keeps_instances(record) &&
         msk_store_down_list(job->context->store, scope.host_uuid, &down, NULL) == MSK_STORE_DONE &&
-        down->len == 0) {
+        down->len == 0 &&
+        !(settings->auto_power_on && may_have_excluded(job->context->store, record))) {
         (void) msk_records_change(job->context, &job->lease, &scope, store_emptied, record, NULL,
                                   NULL); /* as above */
     }
@@ -618,7 +638,7 @@ check_host(const MskJob *job)
     } else if (action == MSK_HOST_AUTO_RETURN && check.life.signs == MSK_SIGNS_STEADY) {
         return_automatically(&self, msk_life_check_last_heard(&check));
     } else if (action == MSK_HOST_WATCH) {
-        end_wait_for_boot(job, view.status);
+        end_wait_for_boot(job, &settings, view.status);
         msk_order_power_on(job, view.status);
     }
 }

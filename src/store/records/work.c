@@ -452,28 +452,6 @@ msk_store_read_last_power_on(MskDb *db, const char *host_uuid, MskRecordTime *re
                          MSK_DB_ARGS(MSK_DB_T(host_uuid)), &ret->us, error) >= 0;
 }
 
-typedef struct {
-    const char *host_uuid;
-    MskRecordTime *ordered_at;
-} PowerOnQuery;
-
-static MskStoreResult
-power_on_work(MskDb *db, void *data, GError **error)
-{
-    const PowerOnQuery *query = data;
-
-    return msk_store_read_last_power_on(db, query->host_uuid, query->ordered_at, error)
-               ? MSK_STORE_DONE
-               : MSK_STORE_FAILED;
-}
-
-MskStoreResult
-msk_store_last_power_on(MskStore *self, const char *host_uuid, MskRecordTime *ret, GError **error)
-{
-    *ret = (MskRecordTime){0};
-    return msk_store_look(self, power_on_work, &(PowerOnQuery){host_uuid, ret}, error);
-}
-
 MskStoreResult
 msk_store_work(MskStore *self, const char *uuid, MskWork **ret, GError **error)
 {

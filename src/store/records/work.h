@@ -181,10 +181,6 @@ char *msk_step_text(const MskWorkStep *self);
 MskStoreResult msk_store_work(MskStore *self, const char *uuid, MskWork **ret,
                               GError **error) G_GNUC_WARN_UNUSED_RESULT;
 
-/** msk_store_last_power_on: @ret: (out) when that was ordered, or 0. Returns: DONE. */
-MskStoreResult msk_store_last_power_on(MskStore *self, const char *host_uuid, MskRecordTime *ret,
-                                       GError **error) G_GNUC_WARN_UNUSED_RESULT;
-
 /** msk_store_work_list: @ret: (element-type MskWork) what is open, then what has ended; each the
  *  newest first, and at most 1000 in all. Returns: DONE. */
 MskStoreResult msk_store_work_list(MskStore *self, GPtrArray **ret,
