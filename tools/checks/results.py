@@ -12,6 +12,9 @@ LAST_LINES = 15
 TAP_RESULT = re.compile(r"\s*(not ok|ok) \d+(.*)")
 EXEMPTION = re.compile(r"^# exemption: (\d+) (.+)$", re.MULTILINE)
 LINT_RESULT = re.compile(r"^(ok|FAILED|skipped) +(\S+) +[\d.]+ s\n((?:    .*\n)*)", re.MULTILINE)
+DRAWN_FAILURE = re.compile(r"(grade [12]: .*); (repeat it with: .*)")
+DRAWN_SUM = re.compile(r"\w+: (\d+) histories; broken: (\d+) in the first grade, (\d+) in the"
+                       r" second, (\d+) in the third")
 
 
 @dataclasses.dataclass
@@ -82,6 +85,17 @@ def count_pytest_result(result: dict[str, str], counts: Counts) -> None:
         counts.skip(result["reason"])
     else:
         counts.fail(result["name"], result["stdout"], result["reason"])
+
+
+def count_drawn_histories(line: str, counts: Counts) -> bool:
+    """Adds one line of tools/draw-histories, and returns whether it is also worth showing. A
+    history that has broken only the third grade has neither passed nor failed."""
+    if failure := DRAWN_FAILURE.fullmatch(line):
+        counts.fail(failure[1], failure[2])
+    elif sums := DRAWN_SUM.fullmatch(line):
+        counts.passed += int(sums[1]) - sum(map(int, sums.groups()[1:]))
+        return True
+    return line.startswith(("seed: ", "grade 3: "))
 
 
 def count_lint_results(text: str, counts: Counts) -> None:

@@ -216,6 +216,20 @@ class Stage:
                            "PYTHONUNBUFFERED": "1", **(env or {})}, count)
         self._check_outcome("pytest", status, before)
 
+    def draw_histories(self, build: pathlib.Path) -> None:
+        """Runs tools/draw-histories, shows its seed and its sums, and counts its histories."""
+        log = GrowingFile(self.log_path)
+
+        def count() -> None:
+            for line in log.new_text().splitlines():
+                if results.count_drawn_histories(line, self.counts):
+                    self._run.console.say(f"{self.name}: {line}")
+
+        before = self.counts.total
+        program = build.relative_to(self.root) / "tests/simulator/test-histories"
+        status = self.run([TOOLS / "draw-histories", program], poll=count)
+        self._check_outcome("tools/draw-histories", status, before)
+
     def lint(self, arguments: Arguments) -> None:
         """Runs tools/lint/run, and counts its checks."""
         log = GrowingFile(self.log_path)

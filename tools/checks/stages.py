@@ -112,6 +112,11 @@ def unit_full(stage: Stage) -> None:
     stage.meson(build_plain(stage), ["--suite", "unit", "--suite", "full-length"])
 
 
+def new_seeds(stage: Stage) -> None:
+    """10,000 random histories for each backend, from a seed that it draws; MSK_SEED repeats one"""
+    stage.draw_histories(build_plain(stage))
+
+
 def contract(stage: Stage) -> None:
     """recorded REST calls"""
     stage.pytest(build_plain(stage), ["tests/contract"])
@@ -360,6 +365,7 @@ STAGES = {
     "unit-quick": Plan(unit_quick, TEST, in_background=True),
     "unit": Plan(unit, TEST, in_background=True),
     "unit-full": Plan(unit_full, TEST, in_background=True),
+    "new-seeds": Plan(new_seeds, TEST, runs_alone=True),
     "contract": Plan(contract, TEST),
     "model": Plan(model, TEST),
     "fuzz": Plan(fuzz, TEST, in_background=True),
@@ -418,5 +424,5 @@ GROUPS = {
              "role-full", "long-lived", "functional-full", "cloud-full", "chain-full", "chain-room",
              "chain-installed", "chain-bmc", "storage", "ceph", "nfs", "neutron", "cluster-full",
              "asan-full", "packages-full", "bare-full", "image-full", "console-full", "tsan-full",
-             "old-libraries", "arm64", "preact-10", "role-stable"],
+             "old-libraries", "arm64", "preact-10", "role-stable", "new-seeds"],
 }

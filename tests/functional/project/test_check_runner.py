@@ -154,6 +154,32 @@ def test_lint_that_says_nothing_or_breaks_is_a_failure(run, tmp_path, script):
     assert not passed and lines[-1].endswith(" passed, 1 failed, 0 skipped")
 
 
+# It stands in for test-histories, and the history with the seed 77 goes wrong without Nova.
+SIMULATOR = """case "$*" in
+*--libvirt*--seed=57\\ *) echo "{verdict}"; echo "not ok 1 49 of 50 histories went well";;
+*) echo "ok 1 50 of 50 histories went well";;
+esac"""
+
+
+@pytest.mark.parametrize("verdict, passes, said", [
+    ("# seed 77: WRONG in grade 1: a runs twice", False, "--libvirt --kinds=all --seed=77"),
+    ("# seed 77: WRONG in grade 2: a is forgotten", False, "FAILED grade 2: a is forgotten"),
+    ("# seed 77: WRONG: it has ended with signal 11", False, "FAILED grade 1: it has ended"),
+    ("# nothing", False, "without the result of each history"),
+    ("# seed 77: WRONG in grade 3: a waits", True, "0 in the second, 1 in the third"),
+])
+def test_only_the_first_two_grades_fail_new_seeds(run, tmp_path, monkeypatch, verdict, passes,
+                                                  said):
+    monkeypatch.setenv("MSK_SEED", "7")
+    write_script(tmp_path / "build/tests/simulator/test-histories",
+                 SIMULATOR.format(verdict=verdict))
+    passed, printed = run(seeds=lambda stage: stage.draw_histories(tmp_path / "build"))
+    assert passed == passes
+    assert "seeds: seed: MSK_SEED=7 repeats this run" in printed
+    assert any(said in line for line in printed), printed
+    assert printed[-1] == f"19999 passed, {0 if passes else 1} failed, 0 skipped"
+
+
 def test_the_last_line_adds_up(run):
     def some(stage):
         stage.counts.passed += 2
