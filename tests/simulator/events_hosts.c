@@ -20,7 +20,8 @@ static struct {
     int64_t silence_us; /* how long the monitors wait before they report its next death */
     unsigned n_keepers; /* see sim_keep_off() */
     bool is_shutting_down;
-    bool is_cut_off; /* from its cluster only */
+    bool was_shut_down_empty; /* and is still off */
+    bool is_cut_off;          /* from its cluster only */
 } hosts[SIM_MAX_HOSTS];
 
 #define OF(host) (&hosts[(host) -cloud.hosts])
@@ -41,6 +42,12 @@ sim_observe(G_GNUC_UNUSED void *data)
 {
     for (;; sim_sleep(SECOND)) {
         sim_note_answers();
+        for (unsigned i = 0; i < cloud.n_hosts; i++) {
+            SimHost *host = &cloud.hosts[i];
+
+            host->is_serviced = hosts[i].was_shut_down_empty &&
+                                (host->is_serviced || host->disabled_by_operator_us != 0);
+        }
         for (unsigned i = 0; i < cloud.n_servers; i++) {
             SimServer *server = &cloud.servers[i];
             int64_t since_us = server->host->answers_since_us;
@@ -200,9 +207,24 @@ is_needed(const SimHost *host)
     return n_others < 2 || (host == site.engine_host && !site.has_control_host);
 }
 
+static bool
+has_server_to_run(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+
+        if (server->host == host && server->wish == SIM_WISH_ON && !sim_may_stay_off(server)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void
 sim_follow_power(SimHost *host, bool is_on)
 {
+    OF(host)->was_shut_down_empty =
+        !is_on && OF(host)->is_shutting_down && !has_server_to_run(host);
     if (is_on) {
         follow_boot(host);
         return;

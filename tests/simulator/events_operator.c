@@ -180,8 +180,7 @@ operator_fences(SimHost *host)
     }
     sim_probe_finds(host, "hung");
     sim_sleep(20 * SECOND + seconds(60));
-    if (sim_request_fence(host)) {
-        sim_hold(host, SIM_HOLD_STORM, false); /* of a false alarm that has ended */
+    if (sim_run_lifting(sim_request_fence, host)) {
         sim_note_fence_request(host, true);
         sim_sleep(seconds(30));
         if (chance(0.3) && sim_withdraw_fence(host)) {

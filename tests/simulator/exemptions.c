@@ -74,7 +74,7 @@ sim_exempt_if(bool applies, SimExemption which)
 bool
 sim_name_limit(const char *name)
 {
-    for (size_t i = SIM_EXEMPT_REPAIR_DURING_HOLD; i < SIM_N_EXEMPTIONS; i++) {
+    for (size_t i = SIM_EXEMPT_NONE + 1; i < SIM_N_EXEMPTIONS; i++) {
         if (g_strcmp0(name, names[i]) == 0) {
             is_named[i] = true;
             return true;

@@ -22,7 +22,7 @@ simulation = static_library('simulation', 'exemptions.c', 'facts.c', 'grades.c',
 inbox = files('properties_messages.c', 'properties_steps.c', 'simulated_inbox.c')
 
 scenario_dir = meson.current_source_dir() / 'scenarios'
-scenarios = executable('test-scenarios', 'test-scenarios.c', inbox,
+scenarios = executable('test-scenarios', 'test-scenarios.c', 'properties_views.c', inbox,
   c_args: '-DSCENARIOS="@0@"'.format(scenario_dir),
   link_with: simulation, link_args: wrapped, dependencies: operate_dep)
 # One test for each file, so that they run side by side. The list is made when the build is configured.

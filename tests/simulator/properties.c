@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "simulated_check_ins.h"
+#include "simulated_spool.h"
 #include "simulated_storage.h"
 #include "simulation.h"
 #include "store/records/host_states.h"
@@ -43,7 +44,8 @@ check_request(SimServer *server, const char *what)
 
     if (is_restart && !is_off_as_wanted && server->storage_failed_on == server->host &&
         !server->host->off &&
-        (!cloud.is_history || has_lasted(server->storage_reported_us, NOTICE_US))) {
+        (cloud.is_history ? has_lasted(server->storage_reported_us, NOTICE_US)
+                          : !sim_spool_has(server, server->host))) {
         sim_fail("request to %s %s, whose storage has failed", what, server->uuid);
     }
     if ((server->wish == SIM_WISH_DELETED || server->wish == SIM_WISH_OFF) &&
@@ -136,7 +138,8 @@ find_sign_of_life(SimAct act, const SimHost *host)
         return "it has only left its cluster, and its monitor has said so";
     }
     /* No monitor may have seen it freeze since. */
-    if (has_lasted(host->reported_back_us, NOTICE_US) && !is_fenced_for_silence(host)) {
+    if (has_lasted(host->reported_back_us, NOTICE_US) && !is_fenced_for_silence(host) &&
+        !(sim_looks_frozen(host) && sim_is_fenced_on_request(host))) {
         return "a monitor has reported that it is back";
     }
     if (has_lasted(host->answers_since_us, SIGNS_US) &&

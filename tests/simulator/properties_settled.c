@@ -96,10 +96,12 @@ has_room(const SimServer *server)
     return found;
 }
 
+/* The stopped servers of a serviced host are meant to stay on it. */
 static bool
 is_down(const SimServer *server)
 {
     return !sim_is_right(server) && !sim_may_stay_off(server) && !needs_operator(server) &&
+           !(server->host->is_serviced && server->wish != SIM_WISH_ON) &&
            !is_unheard(server->host) && !sim_is_undecided(server);
 }
 

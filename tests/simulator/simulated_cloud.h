@@ -91,6 +91,7 @@ typedef struct SimHost {
     int64_t answers_since_us;        /* the engines can see signs of life, without a break */
     bool may_be_cancelled;           /* that lasts, unless an engine has found it alive since */
     bool was_cancelled;              /* the operator has ended a recovery of it, or removed it */
+    bool is_serviced;         /* it is off for work: disabled in Nova, emptied, and shut down */
     bool was_cleared;         /* the operator has put it in service, and left Nova as it was */
     bool is_drained_by_stops; /* by the operator's choice, so also instances that no plan has shown
                                */

@@ -252,6 +252,16 @@ sim_report_server(SimServer *server, const SimHost *host, SimIncident incident, 
 }
 
 void
+sim_report_hang_after(SimServer *server, int64_t delay_us)
+{
+    SimReport report =
+        make_report(server, server->host, HANG_EVENT, MSK_EVENT_STOPPED_FAILED, sim_now_us());
+
+    sim_sleep(delay_us);
+    g_assert_true(sim_is_kept(post(&report, NULL)));
+}
+
+void
 sim_report_event(SimServer *server, const SimHost *host, const char *event, const char *detail,
                  int64_t happened_us)
 {

@@ -40,6 +40,8 @@ typedef enum { SIM_IS_DOWN, SIM_HANGS } SimIncident;
  *  Returns: (transfer full) (nullable) the uuid of the notification; NULL when it was refused. */
 char *sim_report_server(SimServer *server, const SimHost *host, SimIncident incident,
                         int64_t happened_us);
+/** sim_report_hang_after: the notification of its present hang is on its way for so long. */
+void sim_report_hang_after(SimServer *server, int64_t delay_us);
 /** sim_report_event: any other event of a server. */
 void sim_report_event(SimServer *server, const SimHost *host, const char *event, const char *detail,
                       int64_t happened_us);

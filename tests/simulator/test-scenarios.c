@@ -126,6 +126,8 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
         sim_report_event(server, server->host, "LIFECYCLE", "CRASHED_PANICKED", sim_now_us());
     } else if (strcmp(what, "hang-reported") == 0) {
         g_free(sim_report_server(server, server->host, SIM_HANGS, sim_now_us()));
+    } else if (strcmp(what, "hang-reported-after") == 0) {
+        sim_report_hang_after(server, duration(argument));
     } else if (strcmp(what, "vanishes-after-start") == 0) {
         for (unsigned life = server->life; server->life == life;) {
             sim_sleep(SECOND / 1000);
@@ -164,13 +166,21 @@ happen_to_guest(SimServer *server, const char *what, const char *argument)
 static bool
 happen_to_server(SimServer *server, const char *what, const char *argument)
 {
-    static const Deed deeds[] = {{"crashes", sim_crash},       {"hangs", sim_halt},
-                                 {"stopped", sim_stop},        {"started", sim_start_server},
-                                 {"deleted", sim_delete},      {"evacuated", sim_evacuate},
-                                 {"rebooted", sim_reboot},     {"shuts-down", sim_shut_down},
-                                 {"snapshot", sim_snapshot},   {"resized", sim_resize},
-                                 {"rebuilt", sim_rebuild},     {"destroyed", sim_destroy},
-                                 {"stop-lost", sim_lose_stop}, {"detached", sim_detach_volume}};
+    static const Deed deeds[] = {{"crashes", sim_crash},
+                                 {"hangs", sim_halt},
+                                 {"stopped", sim_stop},
+                                 {"started", sim_start_server},
+                                 {"deleted", sim_delete},
+                                 {"evacuated", sim_evacuate},
+                                 {"rebooted", sim_reboot},
+                                 {"shuts-down", sim_shut_down},
+                                 {"snapshot", sim_snapshot},
+                                 {"resized", sim_resize},
+                                 {"rebuilt", sim_rebuild},
+                                 {"destroyed", sim_destroy},
+                                 {"stop-lost", sim_lose_stop},
+                                 {"detached", sim_detach_volume},
+                                 {"ages-a-month", sim_age_actions}};
 
     for (size_t i = 0; i < G_N_ELEMENTS(deeds); i++) {
         if (strcmp(deeds[i].what, what) == 0) {
@@ -235,6 +245,10 @@ happen_to_server(SimServer *server, const char *what, const char *argument)
     }
     if (strcmp(what, "old-migration-to") == 0) {
         sim_leave_old_migration(server, sim_find_host(argument));
+        return true;
+    }
+    if (strcmp(what, "old-evacuation-from") == 0) {
+        sim_leave_old_evacuation(server, sim_find_host(argument), NULL);
         return true;
     }
     if (strcmp(what, "handed-over") == 0) {
@@ -873,7 +887,12 @@ happen_to_storage(char **words)
         if (strcmp(words[0], "works") == 0) {
             sim_storage_restore(sim_find_server(*name));
         } else {
-            sim_storage_fail(sim_find_server(*name), strcmp(words[0], "pauses") == 0);
+            SimServer *server = sim_find_server(*name);
+
+            if (sim_exempt_if_named(true, SIM_EXEMPT_OUTAGE_DURING_RESTART)) {
+                server->impaired_life = server->life;
+            }
+            sim_storage_fail(server, strcmp(words[0], "pauses") == 0);
         }
     }
 }
@@ -975,6 +994,10 @@ happen(void *data)
         keep_checking(words + 3);
     } else if (strcmp(words[2], "expect-unlisted") == 0) {
         keep_unlisted(words + 3);
+    } else if (strcmp(words[2], "expect-views-agree") == 0) {
+        for (; sim_now_us() <= duration(words[3]); sim_sleep(2 * SECOND)) {
+            check_views_agree();
+        }
     } else if (strcmp(words[2], "expect-reason") == 0) {
         if (g_strcmp0(sim_find_host(words[3])->disabled_reason, words[4]) != 0) {
             sim_fail("%s is not disabled with the reason '%s'", words[3], words[4]);
@@ -1317,6 +1340,8 @@ read_line(char **words)
         sim_open_inbox();
     } else if (strcmp(word, "only-planned-work") == 0) {
         sim_expect_planned_work();
+    } else if (strcmp(word, "python-api") == 0) {
+        cloud.has_python_api = true;
     } else if (strcmp(word, "self-reporting") == 0) {
         cloud.reports_by_itself = true;
     } else if (strcmp(word, "host-ahead") == 0) {

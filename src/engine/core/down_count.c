@@ -190,6 +190,19 @@ has_left(const MskEvent *event)
             (reason == NULL || !g_str_has_prefix(reason, MSK_STAYS_ON_HOST)));
 }
 
+static bool
+ends_move(const MskEvent *event)
+{
+    return event->kind == MSK_EVENT_MOVE_SUCCEEDED || event->kind == MSK_EVENT_MOVE_IGNORED ||
+           event->kind == MSK_EVENT_MOVE_FAILED;
+}
+
+static void *
+copy_text(const void *text, G_GNUC_UNUSED void *data)
+{
+    return g_strdup(text);
+}
+
 /* During an attempt the events know better than any list: Nova shows an instance on its target
  * before it runs, and in error after a failed move. Afterwards such an instance has a record.
  * @uuids: (inout) (nullable) */
@@ -201,6 +214,8 @@ follow_evacuation(const MskHostRecord *host, const GPtrArray *events, GPtrArray 
     bool has_list = *uuids != NULL;
     g_autoptr(GPtrArray) named = NULL; /* by the last round */
     g_autoptr(GPtrArray) gone = g_ptr_array_new_with_free_func(g_free);
+    /* An engine that takes over does not name them again if Nova has them on their targets. */
+    g_autoptr(GPtrArray) under_way = g_ptr_array_new_with_free_func(g_free);
 
     for (unsigned i = 0; i < events->len; i++) {
         const MskEvent *event = g_ptr_array_index(events, i);
@@ -208,10 +223,17 @@ follow_evacuation(const MskHostRecord *host, const GPtrArray *events, GPtrArray 
 
         if (event->kind == MSK_EVENT_INSTANCES_FOUND) {
             g_clear_pointer(&named, g_ptr_array_unref);
-            named = g_ptr_array_new_with_free_func(g_free);
-        } else if (uuid == NULL || named == NULL) {
+            named = g_ptr_array_copy(under_way, copy_text, NULL);
+        }
+        if (uuid == NULL || named == NULL) {
             continue;
-        } else if (event->kind == MSK_EVENT_INSTANCE_DOWN || has_left(event)) {
+        }
+        if (event->kind == MSK_EVENT_MOVE_STARTED || ends_move(event)) {
+            set_member(under_way, uuid,
+                       !ends_move(event) &&
+                           g_ptr_array_find_with_equal_func(named, uuid, g_str_equal, NULL));
+        }
+        if (event->kind == MSK_EVENT_INSTANCE_DOWN || has_left(event)) {
             set_member(named, uuid, !has_left(event));
             set_member(gone, uuid, has_left(event));
         } else if (event->kind == MSK_EVENT_MOVE_FAILED && !is_moving) {
@@ -228,6 +250,17 @@ follow_evacuation(const MskHostRecord *host, const GPtrArray *events, GPtrArray 
     for (unsigned i = 0; i < gone->len; i++) {
         set_member(*uuids, g_ptr_array_index(gone, i), false);
     }
+}
+
+/* A dry run names the instances too, and an evacuation goes on if its host is back for a moment. */
+static bool
+are_current(const MskHostRecord *host, const GPtrArray *events)
+{
+    const MskEvent *last = events->len > 0 ? g_ptr_array_index(events, events->len - 1) : NULL;
+
+    return host->attempts.is_claimed ||
+           (last != NULL &&
+            last->at_us >= msk_to_wall(host->evidence.missing_since, host->ahead_us).wall_us);
 }
 
 /* An instance that may still run needs no evacuation. */
@@ -275,13 +308,18 @@ read_host(MskDownList *self, MskStore *store, const MskHostOverview *overview,
         !list_storage_users(store, record, &uuids, error)) {
         return false;
     }
-    if (has_evacuation_begun(record) && record->notification_uuid != NULL &&
-        !(has_ended && uuids != NULL && uuids->len == 0)) {
+    bool has_begun = has_evacuation_begun(record);
+
+    if (record->notification_uuid != NULL &&
+        (has_begun ? !(has_ended && uuids != NULL && uuids->len == 0)
+                   : uuids == NULL && !msk_host_is_alive(record))) {
         if (msk_store_events_of(store, record->notification_uuid, &events, error) !=
             MSK_STORE_DONE) {
             return false;
         }
-        follow_evacuation(record, events, &uuids);
+        if (has_begun || are_current(record, events)) {
+            follow_evacuation(record, events, &uuids);
+        }
     }
     host->condition = condition_on(record);
     host->is_listed = uuids != NULL;

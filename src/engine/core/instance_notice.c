@@ -118,13 +118,23 @@ msk_note_retry(MskInstanceRecord *record, const MskInstanceNotice *notice, MskRe
 
 /* ---- a monitor's notice ------------------------------------------------------------------ */
 
-/* The guest monitor does not know the numbers of the runs. Returns: 0 if the run is not known. */
+/* Two monitors of one host have the same clock, and a notification keeps whole seconds. */
+static bool
+predates(const MskInstanceNotice *notice, const MskRun *run)
+{
+    return notice->generated_at.wall_us + MSK_SECONDS(1) < run->changed_at.wall_us;
+}
+
+/* The guest monitor does not know the numbers of the runs, and libvirt gives out the same IDs again
+ * after a boot. Returns: 0 if the run is not known. */
 static int64_t
 find_run_number(const MskInstanceRecord *record, const MskInstanceNotice *notice)
 {
-    bool is_same_domain = notice->domain_id != 0 && notice->domain_id == record->run.domain_id;
+    const MskRun *last = &record->run;
+    bool is_same_domain = notice->domain_id != 0 && notice->domain_id == last->domain_id &&
+                          !(last->state == MSK_RUN_RUNNING && predates(notice, last));
 
-    return notice->run == 0 && is_same_domain ? record->run.number : notice->run;
+    return notice->run == 0 && is_same_domain ? last->number : notice->run;
 }
 
 static bool
@@ -135,13 +145,11 @@ is_of_earlier_run(const MskInstanceRecord *record, const MskInstanceNotice *noti
     if (number != 0) {
         return number < last->number || (number == last->number && last->state == MSK_RUN_OUTDATED);
     }
-    /* The hypervisor can refute a crash, but not a hang or I/O errors. Two monitors of one host
-     * have the same clock, and a notification keeps whole seconds. */
+    /* The hypervisor can refute a crash, but not a hang or I/O errors. */
     return (notice->kind == MSK_NOTICE_HANGS || notice->kind == MSK_NOTICE_HAD_IO_ERRORS) &&
-           (last->number != 0
-                ? notice->generated_at.wall_us + MSK_SECONDS(1) < last->changed_at.wall_us
-                : record->state != MSK_DOWN_STORAGE_FAILED &&
-                      msk_is_later(record->started_at, notice->happened_at));
+           (last->number != 0 ? predates(notice, last)
+                              : record->state != MSK_DOWN_STORAGE_FAILED &&
+                                    msk_is_later(record->started_at, notice->happened_at));
 }
 
 static void

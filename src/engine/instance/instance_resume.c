@@ -2,6 +2,7 @@
 #include "engine/instance/instance_resume.h"
 
 #include "engine/instance/attempt.h"
+#include "engine/instance/instance_recovery.h"
 
 /* Returns: false when the recovery has ended, or was stopped. */
 static bool
@@ -85,6 +86,12 @@ msk_resume_instance(MskRecovery *recovery, const MskInstanceBackend *backend)
     while (goes_on) {
         MskResumeStep step = next_step(&self);
 
+        /* The storage can fail while a restart is under way, whose stop still takes effect. */
+        if (step == MSK_RESUME_NOT_PAUSED &&
+            recovery->instance->restart.own_stop != MSK_OWN_STOP_NONE) {
+            msk_recover_instance(recovery, backend);
+            return;
+        }
         if (step == MSK_RESUME_DONE || step == MSK_RESUME_NOT_PAUSED) {
             finish(&self, step);
             return;

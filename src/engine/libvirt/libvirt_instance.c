@@ -270,6 +270,16 @@ observe_stopped(MskRecovery *recovery, const MskInstanceQuery *query, MskObserva
     return observed == MSK_OBSERVED_OFF ? confirm(recovery, query, observed, details) : observed;
 }
 
+/* The record learns of a new process only with the next check-in, and libvirt knows it at once. */
+static bool
+is_hang_of_other_process(const MskRecovery *recovery, const MskServer *server)
+{
+    unsigned reported_id = (unsigned) recovery->triage.run.domain_id;
+
+    return recovery->instance->need == MSK_NEED_RESTART_AFTER_HANG && reported_id != 0 &&
+           server->domain_id != 0 && server->domain_id != reported_id;
+}
+
 static MskObserved
 observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *details)
 {
@@ -291,7 +301,8 @@ observe(MskRecovery *recovery, const MskInstanceQuery *query, MskObservation *de
         return MSK_OBSERVED_BUSY;
     }
     /* libvirt refutes a crash, but cannot see that a guest hangs. */
-    if (recovery->incident == MSK_INCIDENT_IMPAIRED && query->believed_before_us != 0) {
+    if (recovery->incident == MSK_INCIDENT_IMPAIRED && query->believed_before_us != 0 &&
+        !is_hang_of_other_process(recovery, query->server)) {
         return confirm(recovery, query, MSK_OBSERVED_AS_NOTIFIED, details);
     }
     details->why = "it is running";

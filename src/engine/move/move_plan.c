@@ -68,12 +68,16 @@ msk_move_tell_end(MskEvacuation *self, const MskMoveRow *row)
     g_autofree char *running =
         row->running_us != 0 ? g_strdup_printf("%" G_GINT64_FORMAT, row->running_us) : NULL;
     bool runs = msk_move_starts_instance(row);
+    /* Nova's list can have had it as running, so an outage may have begun for it. */
+    bool is_left_stopped = row->status == MSK_MOVE_FAILED && row->wish == MSK_WISH_STOPPED &&
+                           row->off_cause == MSK_OFF_ON_PURPOSE;
 
     msk_recovery_event(self->recovery, kind,
                        MSK_DETAILS("instance", row->instance_uuid, "target", row->dest_host,
                                    "reason", row->message, "took_us", took, "name",
                                    row->instance_name, "stays_off", runs ? NULL : "true", "disk",
-                                   replaced_disk(self, row->instance_uuid), "running_us", running));
+                                   replaced_disk(self, row->instance_uuid), "running_us", running,
+                                   "is_stopped", is_left_stopped ? "true" : NULL));
 }
 
 /* Instances have no record while their host's record stands for them, so their outages are noted

@@ -35,8 +35,10 @@ wish_before_own(const MskNovaSources *from, const MskServerAction *action)
     if (may_be_own_stop && own_stop_of(from) != MSK_OWN_STOP_NONE) {
         return MSK_WISH_RUNNING;
     }
-    return may_be_own_move && from->move != NULL && from->move->start_us > 0 ? from->move->wish
-                                                                             : MSK_WISH_UNKNOWN;
+    bool is_of_this_move = may_be_own_move && from->move != NULL && from->move->start_us > 0 &&
+                           action->start_us > from->move->start_us - MSK_CLOCK_SKEW_US;
+
+    return is_of_this_move ? from->move->wish : MSK_WISH_UNKNOWN;
 }
 
 const MskServerAction *
@@ -60,9 +62,24 @@ msk_nova_own_request(const MskNovaSources *from)
     return NULL;
 }
 
-/* A rebuild, a resize, a snapshot and an evacuation leave a stopped server off, and the log does
- * not say whether it was. It has run after one of them if Nova does not show it off, or has stopped
- * or live-migrated it since. Returns: (nullable) the last action that has given it a process. */
+/* Whether the log has a stop before the action at @index, and no start between them. */
+static bool
+was_stopped_before(const GPtrArray *actions, unsigned index)
+{
+    for (unsigned i = index + 1; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if (!action->failed && msk_action_does(action, MSK_ACTION_STOPS | MSK_ACTION_STARTS)) {
+            return msk_action_does(action, MSK_ACTION_STOPS);
+        }
+    }
+    return false;
+}
+
+/* A rebuild, a resize, a snapshot and an evacuation leave a stopped server off. It has run after
+ * one of them if Nova does not show it off, or has stopped or live-migrated it since. Until a
+ * resize is confirmed Nova logs no stop, but it has started a server that was not stopped before.
+ * Returns: (nullable) the last action that has given it a process. */
 static const MskServerAction *
 find_last_start(const MskNovaSources *from)
 {
@@ -71,10 +88,12 @@ find_last_start(const MskNovaSources *from)
 
     for (unsigned i = 0; i < from->actions->len; i++) {
         const MskServerAction *action = g_ptr_array_index(from->actions, i);
-
-        if (!action->failed &&
+        bool has_started =
             msk_action_does(action, ran_later ? MSK_ACTION_NEW_PROCESS
-                                              : MSK_ACTION_STARTS | MSK_ACTION_MIGRATES)) {
+                                              : MSK_ACTION_STARTS | MSK_ACTION_MIGRATES) ||
+            (msk_action_does(action, MSK_ACTION_REBUILDS) && !was_stopped_before(from->actions, i));
+
+        if (has_started && !action->failed) {
             return action;
         }
         ran_later = ran_later || msk_action_does(action, MSK_ACTION_STOPS);
@@ -94,15 +113,42 @@ was_stop_in_vain(const MskNovaSources *from, const MskServerAction *stop)
                                 msk_action_time_us(stop) + MSK_CLOCK_SKEW_US);
 }
 
+/* Returns: until when Nova has taken the server for running, or 0 if it does not say. */
+static int64_t
+find_shown_running_until_us(const MskNovaSources *from)
+{
+    if (from->server->power_state == MSK_POWER_RUNNING) {
+        return from->server->updated_us;
+    }
+    for (unsigned i = 0; i < from->actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(from->actions, i);
+
+        if (!action->by_user && msk_action_does(action, MSK_ACTION_STOPS)) {
+            return action->start_us;
+        }
+    }
+    return 0;
+}
+
 /* A stop that no host takes never fails; its task stays until an operator resets the state. That
- * stop is void if the instance has run on, as a failure well after the reset shows. The end of a
- * run with its host is dated to the next boot, so the host may have been dead during the reset.
+ * stop is void if the instance has run on, as Nova's power state or a failure well after the reset
+ * shows. Neither changes before a dead host has booted, and it may have been dead during the reset.
  * @reset: (nullable) the first one after @stop. */
 static bool
-was_stop_abandoned(const MskInstanceRecord *record, const MskServerAction *stop,
+was_stop_abandoned(const MskNovaSources *from, const MskServerAction *stop,
                    const MskServerAction *reset)
 {
-    if (reset == NULL || record == NULL || record->state == MSK_AT_REST) {
+    const MskInstanceRecord *record = from->record;
+
+    if (reset == NULL) {
+        return false;
+    }
+    int64_t reset_us = MAX(reset->start_us, msk_action_time_us(stop));
+
+    if (find_shown_running_until_us(from) > reset_us + LONGEST_HOST_OUTAGE_US) {
+        return true;
+    }
+    if (record == NULL || record->state == MSK_AT_REST) {
         return false;
     }
     int64_t failed_us =
@@ -110,7 +156,7 @@ was_stop_abandoned(const MskInstanceRecord *record, const MskServerAction *stop,
     int64_t margin_us =
         msk_down_was_lost_with_host(record) ? LONGEST_HOST_OUTAGE_US : MSK_CLOCK_SKEW_US;
 
-    return failed_us > MAX(reset->start_us, msk_action_time_us(stop)) + margin_us;
+    return failed_us > reset_us + margin_us;
 }
 
 /* @last_start: (nullable) */
@@ -137,7 +183,7 @@ find_wish(const MskNovaSources *from, const MskServerAction *last_start)
             reset = action;
         }
         if (msk_action_does(action, MSK_ACTION_STOPS) && !was_stop_in_vain(from, action) &&
-            !was_stop_abandoned(from->record, action, reset)) {
+            !was_stop_abandoned(from, action, reset)) {
             return MSK_WISH_STOPPED;
         }
         if (msk_action_does(action, MSK_ACTION_STARTS) ||

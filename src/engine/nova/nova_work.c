@@ -9,6 +9,8 @@
 #include "engine/nova/survey_instances.h"
 #include "engine/nova/survey_volumes.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/instance_records.h"
+#include "store/tables/host_rows.h"
 
 /* Each poll takes nova-api about a tenth of a second. */
 #define SHORTEST_POLL_US INT64_C(250000)
@@ -234,6 +236,25 @@ observe_resized(const MskRecoveryContext *context, const MskWorkStep *step, cons
     }
 }
 
+/* Nova notices a guest that has powered itself off only 15 s later, or after ten minutes. Until
+ * then a cold migration would start it, and so would the move back after a stop. */
+static bool
+is_stop_unnoticed(const MskRecoveryContext *context, const MskServer *server)
+{
+    g_autoptr(MskHost) host = NULL;
+    g_autoptr(MskInstanceRecord) record = NULL;
+    bool runs = true;
+
+    return server->vm_state == MSK_VM_ACTIVE &&
+           msk_store_host_get_by_name(context->store, server->host, &host, NULL) ==
+               MSK_STORE_DONE &&
+           msk_store_instance_record(context->store, host->uuid, server->uuid, &record, NULL) ==
+               MSK_STORE_DONE &&
+           record->state == MSK_AT_REST && record->run.number != 0 &&
+           record->run.state == MSK_RUN_STOPPED &&
+           msk_compute_is_running(context->compute, NULL, server->uuid, &runs, NULL) && !runs;
+}
+
 static void
 observe(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret)
 {
@@ -255,6 +276,9 @@ observe(const MskRecoveryContext *context, const MskWorkStep *step, MskSeen *ret
         ret->kind = MSK_SEEN_BROKEN;
         ret->text = g_strdup_printf("Nova shows it in ERROR on %s: %s", server->host,
                                     server->fault != NULL ? server->fault : "no fault is recorded");
+    } else if (step->state == MSK_STEP_PENDING && is_stop_unnoticed(context, server)) {
+        ret->kind = MSK_SEEN_BUSY;
+        ret->text = g_strdup("its guest has powered off, and Nova has not noticed that yet");
     } else if (g_str_equal(server->host, step->source)) {
         ret->kind = has_process(server) ? MSK_SEEN_RUNNING : MSK_SEEN_OFF;
         ret->is_paused = server->vm_state == MSK_VM_PAUSED;

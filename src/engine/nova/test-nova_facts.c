@@ -34,10 +34,11 @@ typedef struct {
     const char *log;
     MskVmState vm_state;
     MskStoredWish stored;
-    MskOwnStop own_stop; /* with one, the instance is down */
-    int64_t down_at_s;   /* when its failure was noted; 0: it has none */
-    bool with_host;      /* that failure is a boot of its host */
-    MskWish moved_as;    /* by a move that has begun */
+    MskOwnStop own_stop;  /* with one, the instance is down */
+    int64_t down_at_s;    /* when its failure was noted; 0: it has none */
+    int64_t updated_at_s; /* its record in Nova */
+    bool with_host;       /* that failure is a boot of its host */
+    MskWish moved_as;     /* by a move that has begun */
 } Given;
 
 typedef struct {
@@ -61,6 +62,7 @@ find(const Given *given)
     const MskNovaSources from = {server, actions, given->stored, &record, &move};
 
     server->vm_state = given->vm_state;
+    server->updated_us = given->updated_at_s * G_USEC_PER_SEC;
     server->power_state = given->vm_state == STOPPED ? MSK_POWER_OFF : MSK_POWER_RUNNING;
     const MskServerAction *own = msk_nova_own_request(&from);
 
@@ -108,6 +110,14 @@ test_the_wish_and_the_engines_request(void)
         {"its host has booted days later",
          {.log = "stop/owner resetState/owner", .down_at_s = 200000, .with_host = true},
          ON,
+         0},
+        {"Nova has shown it running for days",
+         {.log = "stop/owner resetState/owner", .updated_at_s = 200000},
+         ON,
+         0},
+        {"or only for an hour",
+         {.log = "stop/owner resetState/owner", .updated_at_s = 3600},
+         OFF,
          0},
         {"a rebuild leaves it off",
          {.log = "stop/owner rebuild/owner", .vm_state = STOPPED},

@@ -151,11 +151,12 @@ check_server(const MskJob *job, const MskServer *server, const char *host_uuid)
     g_autoptr(GError) error = NULL;
     MskBackendFacts facts = {0};
     bool runs = false;
+    bool may_run = server->vm_state == MSK_VM_ACTIVE || server->vm_state == MSK_VM_RESIZED;
 
     /* One without a power state has never run here; check_migration() knows more about it. */
-    if ((server->vm_state != MSK_VM_ACTIVE && server->vm_state != MSK_VM_STOPPED) ||
-        server->power_state == MSK_POWER_UNKNOWN || server->task_state != NULL ||
-        !is_recent(context, server->updated_us) || !msk_is_restarted(context->settings, server)) {
+    if ((!may_run && server->vm_state != MSK_VM_STOPPED) ||
+        server->power_state == MSK_POWER_UNKNOWN || !is_recent(context, server->updated_us) ||
+        !msk_is_restarted(context->settings, server)) {
         return true;
     }
     if (msk_store_instance_record(context->store, host_uuid, server->uuid, &record, NULL) !=
@@ -170,8 +171,10 @@ check_server(const MskJob *job, const MskServer *server, const char *host_uuid)
          !msk_was_started_unreported(&record->run, &facts))) {
         return true;
     }
-    if (server->vm_state == MSK_VM_ACTIVE &&
-        !msk_compute_is_running(context->compute, NULL, server->uuid, &runs, &error)) {
+    if (server->task_state != NULL) {
+        return false; /* the next check sees what that operation has left */
+    }
+    if (may_run && !msk_compute_is_running(context->compute, NULL, server->uuid, &runs, &error)) {
         return error->code != MSK_ERROR_UNAVAILABLE;
     }
     return runs || note_undecided(job, record, "while the monitor of its host was not running");

@@ -119,6 +119,8 @@ follow_outage(MskOutage *outage, const MskEvent *event)
         msk_history_end_outage(outage, MSK_OUTAGE_IS_LEFT_DOWN, event->at_us, reason);
     } else if (event->kind == MSK_EVENT_INSTANCE_DROPPED || event->kind == MSK_EVENT_MOVE_IGNORED) {
         drop_outage(outage, event, reason);
+    } else if (event->kind == MSK_EVENT_MOVE_FAILED && msk_event_get(event, "is_stopped") != NULL) {
+        drop_outage(outage, event, "it was stopped on purpose");
     } else if (event->kind == MSK_EVENT_MOVE_FAILED) {
         msk_history_set_text(&outage->reason, reason);
         outage->has_failed_move = true;
