@@ -1117,7 +1117,11 @@ migrate_later(void *data)
         sim_sleep(MIGRATE_US);
     } while (sim_is_copying(server) && !is_replaced(job) && !source->off && !job->target->off);
     server->migrating_to = NULL;
-    if (is_replaced(job) || server->copies != bit(source) || source->off || job->target->off) {
+    /* No migration ends on a host that has frozen or has lost its network meanwhile. */
+    bool is_target_lost =
+        job->target->off || (job->target->libvirtd_down && job->target->compute_dead);
+
+    if (is_replaced(job) || server->copies != bit(source) || source->off || is_target_lost) {
         return;
     }
     sim_log("%s is migrated from %s to %s", server->uuid, source->name, job->target->name);

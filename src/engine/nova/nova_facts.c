@@ -91,7 +91,8 @@ find_last_start(const MskNovaSources *from)
         bool has_started =
             msk_action_does(action, ran_later ? MSK_ACTION_NEW_PROCESS
                                               : MSK_ACTION_STARTS | MSK_ACTION_MIGRATES) ||
-            (msk_action_does(action, MSK_ACTION_REBUILDS) && !was_stopped_before(from->actions, i));
+            (from->server->vm_state == MSK_VM_RESIZED &&
+             msk_action_does(action, MSK_ACTION_REBUILDS) && !was_stopped_before(from->actions, i));
 
         if (has_started && !action->failed) {
             return action;
