@@ -132,8 +132,9 @@ find_shown_running_until_us(const MskNovaSources *from)
 }
 
 /* A stop that no host takes never fails; its task stays until an operator resets the state. That
- * stop is void if the instance has run on, as Nova's power state or a failure well after the reset
- * shows. Neither changes before a dead host has booted, and it may have been dead during the reset.
+ * stop is void if the instance has run on, as Nova's power state or the end of its run well after
+ * the reset shows. Neither changes before a dead host has booted, and it may have been dead during
+ * the reset.
  * @reset: (nullable) the first one after @stop. */
 static bool
 was_stop_abandoned(const MskNovaSources *from, const MskServerAction *stop,
@@ -150,7 +151,8 @@ was_stop_abandoned(const MskNovaSources *from, const MskServerAction *stop,
         return true;
     }
     if (record == NULL || record->state == MSK_AT_REST) {
-        return false;
+        return record != NULL && record->run.state > MSK_RUN_RUNNING &&
+               record->run.changed_at.wall_us > reset_us + LONGEST_HOST_OUTAGE_US;
     }
     int64_t failed_us =
         MIN(record->failed_at.wall_us, msk_to_wall(record->reported_at, record->ahead_us).wall_us);

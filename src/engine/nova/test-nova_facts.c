@@ -37,6 +37,7 @@ typedef struct {
     MskOwnStop own_stop;  /* with one, the instance is down */
     int64_t down_at_s;    /* when its failure was noted; 0: it has none */
     int64_t updated_at_s; /* its record in Nova */
+    int64_t ended_at_s;   /* its last run; 0: it has none */
     bool with_host;       /* that failure is a boot of its host */
     MskWish moved_as;     /* by a move that has begun */
 } Given;
@@ -57,6 +58,8 @@ find(const Given *given)
         .reported_at = {given->down_at_s * G_USEC_PER_SEC},
         .failed_at = {given->down_at_s * G_USEC_PER_SEC},
         .need = given->with_host ? MSK_NEED_START_AFTER_BOOT : MSK_NEED_RESTART_AFTER_CRASH,
+        .run = {.state = given->ended_at_s != 0 ? MSK_RUN_VANISHED : MSK_RUN_UNKNOWN,
+                .changed_at = {given->ended_at_s * G_USEC_PER_SEC}},
         .restart.own_stop = given->own_stop};
     const MskMoveRow move = {.wish = given->moved_as, .start_us = 1};
     const MskNovaSources from = {server, actions, given->stored, &record, &move};
@@ -118,6 +121,10 @@ test_the_wish_and_the_engines_request(void)
         {"or only for an hour",
          {.log = "stop/owner resetState/owner", .updated_at_s = 3600},
          OFF,
+         0},
+        {"its monitor has seen it run for days",
+         {.log = "stop/owner resetState/owner", .ended_at_s = 200000},
+         ON,
          0},
         {"a rebuild leaves it off",
          {.log = "stop/owner rebuild/owner", .vm_state = STOPPED},
