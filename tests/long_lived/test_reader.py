@@ -35,6 +35,18 @@ def test_a_later_failure_may_wait_for_two_minutes():
     assert len(reader.faults) == 1
 
 
+@pytest.mark.parametrize("line, untold", [
+    ("The power-off is due at 2027-01-04 23:12 UTC.", 0), ("cmp1 is isolated.", 1)])
+def test_an_announced_power_off_needs_no_further_message(line, untold):
+    reader, call = Reader(), message("needs_operator", ["cmp1"], level="problem", lines=[line])
+    call["counts"]["unreachable"] = 1
+    reader.read(0, call)
+    reader.note_truth(300, {"u1": DOWN["u1"]})
+    reader.note_knowledge(300, {"cmp1"}, set())
+    reader.note_truth(330, {"u1": DOWN["u1"]})
+    assert len(reader.faults) == untold
+
+
 @pytest.mark.parametrize("began, n_faults", [(0, 1), (40, 0)])
 def test_an_all_clear_covers_what_has_failed_together(began, n_faults):
     reader = Reader()

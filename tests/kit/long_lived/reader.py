@@ -46,13 +46,19 @@ class Reader:
         self._open = {uuid: one for uuid, one in self._open.items() if uuid in down}
         for uuid, (name, host) in down.items():
             if uuid not in self._open and host not in self.planned:
-                self._open[uuid] = Outage(name, host, now)
+                self._open[uuid] = Outage(name, host, now, is_told=self._awaits_power_off(host))
                 self._all.append(self._open[uuid])
         for one in self._open.values():
             if not one.is_told and one.due is not None and now > one.due:
                 self.faults.append(f"{one.name} of {one.host} has been down for"
                                    f" {now - one.began:.0f} s, and no message has told of it")
                 one.is_told = True
+
+    def _awaits_power_off(self, host: str) -> bool:
+        """Whether a call has counted its instances as unreachable, and announced their end."""
+        message = self.call(host)
+        return message is not None and message["counts"]["unreachable"] > 0 and any(
+            line.startswith("The power-off is due") for line in message["lines"])
 
     def has_untold(self) -> bool:
         """Whether it matters what the engines know."""

@@ -152,12 +152,10 @@ def local_disk_outlasts_failures(scene: Scene) -> None:
     scene.judge.after_event()  # the engine has to power the host on
     scene.runbook.take_back(machine)
     scene.judge.after_event()
-    messages = Messages(scene.site)
     pull_power_cords(scene, machine)
     scene.judge.wait("only that instance to stay down", lambda: cloud.down() == {local})
     scene.judge.check_views()
-    scene.judge.wait("a message that it stays down", lambda: any(
-        "1 instance down until its host is back" in one["summary"] for one in messages.sent()))
+    scene.judge.wait_for_call(machine)  # the engine has failed to power the host on
     machine.connect_bmc(True)
     scene.runbook.start(machine)
     scene.judge.after_event()
