@@ -374,9 +374,8 @@ msk_host_wait(const MskHostRecord *record, MskRecordTime now)
 
     if (kind == MSK_WAIT_NEXT_ATTEMPT) {
         wait.until = msk_to_wall(record->attempts.next, record->ahead_us);
-    } else if (kind == MSK_WAIT_BOOT && msk_host_is_being_powered_on(record, now)) {
-        wait.until = record->wait_until;
-    } else if (kind == MSK_WAIT_BOOT && record->wait_until.wall_us != 0) {
+    } else if (kind == MSK_WAIT_BOOT && record->wait_until.wall_us != 0 &&
+               !msk_host_is_being_powered_on(record, now)) {
         wait.outlook = "It was powered on, but has not booted. The instances that are left on it "
                        "are not evacuated.";
     } else if (type->name != NULL || kind == MSK_WAIT_SILENCE) {
