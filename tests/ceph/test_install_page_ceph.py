@@ -69,11 +69,10 @@ def check(site):
     """As the page's next step does."""
     def look():
         said = site.status("doctor")
-        print(said)
         return "it advances on 3 of 3 hosts" in said and said
 
     said = wait_until(look, 240, "doctor to see the heartbeats", 2)
-    assert not re.search(r"(?m)^(PROBLEM|WARNING) +(fencing|storage)", said)
+    assert not re.search(r"(?m)^(PROBLEM|WARNING) +(fencing|storage)", said), said
 
 
 def test_a_host_that_dies_with_its_bmc_is_evacuated():

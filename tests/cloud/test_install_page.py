@@ -136,6 +136,7 @@ def fixture_shell(cloud, port, mail_server, tmp_path):
                 text = shlex.quote(f"#!/bin/sh -e\n{body}")
                 run(f"printf '%s\\n' {text} >/var/lib/bin/{name}; chmod 0755 /var/lib/bin/{name}")
             yield run
+            run("rabbitmqctl delete_user masakari || true")  # a failed case may not have added it
         finally:
             holder.stdin.close()
             holder.wait()
@@ -200,6 +201,5 @@ def test_the_way_from_an_observer_leaves_no_fencing_off(shell):
     wait_until(lambda: "It freezes: The engine powers it off and evacuates it." in " ".join(
         shell(f"{STATUS} hosts {HOST} || true").split()), 200, "the forecast", 2)
     doctor = shell(f"{STATUS} doctor || true")
-    print(doctor)
     assert "PROBLEM" not in doctor, doctor
     assert "those of release 0.7 apply" in doctor
