@@ -4,6 +4,7 @@
 # What the inventory of OpenStack-Ansible sets for all hosts.
 ansible_python_interpreter: /usr/bin/python3
 management_address: "{{ ansible_host }}"
+container_cidr: 10.99.0.0/24
 external_lb_vip_address: "{{ internal_lb_vip_address }}"
 openstack_service_bind_address: "{{ management_address }}"
 openstack_service_publicuri_proto: https

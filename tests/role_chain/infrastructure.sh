@@ -1,10 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# infrastructure.sh ADDRESS VIP: gives a booted host a certificate authority, and MariaDB and RabbitMQ with TLS, which is
-# OpenStack-Ansible's default. They share the certificate /etc/ssl/site.pem with HAProxy.
+# infrastructure.sh ADDRESS VIP MAILDIR: gives a booted host a certificate authority, and MariaDB and RabbitMQ with TLS, which is
+# OpenStack-Ansible's default. They share the certificate /etc/ssl/site.pem with HAProxy. A mail server puts all mail into MAILDIR.
 set -eu
-address=$1 vip=$2
+address=$1 vip=$2 maildir=$3
 pki=/etc/openstack_deploy/pki
 pem=/etc/ssl/site.pem
 
@@ -33,6 +33,7 @@ ssl-key = $pem
 innodb-flush-log-at-trx-commit = 0
 EOF
 systemctl start mariadb rabbitmq-server
+systemd-run --unit=smtp python3 -m aiosmtpd --nosetuid --listen "$address:25" --class aiosmtpd.handlers.Mailbox "$maildir"
 
 mariadb --skip-ssl --execute "GRANT ALL ON *.* TO admin@'%' IDENTIFIED BY 'admin-secret' WITH GRANT OPTION"
 cat >"$HOME/.my.cnf" <<EOF

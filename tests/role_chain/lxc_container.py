@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A privileged LXC container on a booted host, attached to its bridge br-mgmt.
+"""A privileged LXC container on a booted host, attached to the host's bridges.
 
     container = Container(site["infra1"], "infra1-masakari", "10.99.0.11")
-    container.start(site.image)
+    container.start(site.image, ["br-mgmt", "br-storage"])
     container.run(["systemctl", "is-active", "ssh"])
 
 The host needs the package lxc, the image under the path that it has outside, and a share at
@@ -16,6 +16,7 @@ from collections.abc import Iterable
 from kit.host import KitError, wait_until
 from kit.machines.booted import SSH, BootedHost
 from kit.machines.debian import Debian
+from role_chain.storage import storage_address
 
 LXC = "/var/lib/lxc"
 
@@ -24,15 +25,18 @@ CONFIG = """\
 lxc.include = /usr/share/lxc/config/common.conf
 lxc.uts.name = {name}
 lxc.rootfs.path = dir:{dir}/rootfs
-lxc.net.0.type = veth
-lxc.net.0.link = br-mgmt
-lxc.net.0.name = eth1
-lxc.net.0.flags = up
-lxc.net.0.ipv4.address = {address}/24
 lxc.apparmor.profile = unchanged
 lxc.tty.max = 0
 lxc.mount.auto =
 lxc.mount.auto = proc:mixed sys:ro cgroup:mixed
+"""
+
+INTERFACE = """\
+lxc.net.{number}.type = veth
+lxc.net.{number}.link = {bridge}
+lxc.net.{number}.name = {name}
+lxc.net.{number}.flags = up
+lxc.net.{number}.ipv4.address = {address}/24
 """
 
 START = """
@@ -55,10 +59,15 @@ class Container:
         self.name = name
         self.address = address
 
-    def start(self, image: Debian, binds: Iterable[pathlib.Path] = ()) -> None:
+    def start(self, image: Debian, bridges: Iterable[str],
+              binds: Iterable[pathlib.Path] = ()) -> None:
         """Creates and boots it. It can read the host's directories `binds`."""
         values = {"name": self.name, "address": self.address, "dir": f"{LXC}/{self.name}"}
-        self.host.write(f"{LXC}/{self.name}/config", CONFIG.format(**values) + "".join(
+        addresses = {"br-mgmt": self.address, "br-storage": storage_address(self.address)}
+        config = CONFIG.format(**values) + "".join(
+            INTERFACE.format(number=number, bridge=bridge, name=f"eth{number + 1}",
+                             address=addresses[bridge]) for number, bridge in enumerate(bridges))
+        self.host.write(f"{LXC}/{self.name}/config", config + "".join(
             f"lxc.mount.entry = {path} {path.relative_to('/')} none bind,ro,create=dir 0 0\n"
             for path in binds))
         self.host.run(["sh", "-ec", START.format(image=image.path, ssh=SSH, **values)])

@@ -19,7 +19,7 @@
       ansible.builtin.command:
         cmd: >-
           openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout {{ _ca }}.key -out {{ _ca }}.pem
-          -days 30 -subj "/CN=test authority" -addext keyUsage=critical,keyCertSign,cRLSign
+          -days 365 -subj "/CN=test authority" -addext keyUsage=critical,keyCertSign,cRLSign
         creates: "{{ _ca }}.pem"
 
     - name: Make the requests
@@ -35,7 +35,7 @@
     - name: Sign them
       ansible.builtin.command:
         cmd: >-
-          openssl x509 -req -in {{ pki_dir }}/certs/{{ item.name }}.csr -CA {{ _ca }}.pem -CAkey {{ _ca }}.key -days 30
+          openssl x509 -req -in {{ pki_dir }}/certs/{{ item.name }}.csr -CA {{ _ca }}.pem -CAkey {{ _ca }}.key -days 365
           -copy_extensions copy -out {{ pki_dir }}/certs/certs/{{ item.name }}-chain.crt
         creates: "{{ (pki_regen_cert | length > 0) | ternary(omit, pki_dir ~ '/certs/certs/' ~ item.name ~ '-chain.crt') }}"
       loop: "{{ pki_certificates }}"
