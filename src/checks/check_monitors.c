@@ -517,7 +517,8 @@ tell_frozen(const MskCheck *self, const MskHostWatch *host)
 }
 
 /* The operator counts on these levels, but only a monitor's notification lets the engine use them.
- * For the blocklist, a storage heartbeat does too; one that is broken has a finding of its own. */
+ * For the blocklist, a storage heartbeat does too; one that is broken has a finding of its own,
+ * and so has a host whose monitors are not deployed yet. */
 static void
 tell_skipped_levels(const MskCheck *self, const MskHostDevices *one, const MskHostWatch *host)
 {
@@ -526,21 +527,22 @@ tell_skipped_levels(const MskCheck *self, const MskHostDevices *one, const MskHo
         bool is_blocklist = g_str_equal(device->agent, MSK_BLOCKLIST_AGENT);
 
         if (msk_fence_device_is_unverifiable(device) ||
-            (is_blocklist && self->run->engine->accepts_blocklist &&
+            (is_blocklist && self->run->engine->accepts_blocklist && host->newest != NULL &&
              host->heartbeat == MSK_HEARTBEAT_STATE_NONE)) {
             g_autofree char *object =
                 g_strdup_printf("%s of level %u", device->agent, device->level);
 
-            msk_found(self->findings,
-                      MSK_AS(MSK_FOUND_LEVEL_SKIPPED, .host = one->host, .object = object),
-                      is_blocklist
-                          ? "set [storage] storage_heartbeat in the instance monitors, or run host "
-                            "monitors in a cluster"
-                          : "run host monitors in a cluster, or replace that device with one that "
-                            "reports the power, such as a switched outlet",
-                      "fencing level %u would be skipped: %s cannot be verified, and no host "
-                      "monitor watches " MSK_HOST,
-                      device->level, device->agent);
+            msk_found(
+                self->findings,
+                MSK_AS(MSK_FOUND_LEVEL_SKIPPED, .host = one->host, .object = object),
+                is_blocklist
+                    ? "give the instance monitors [storage] storage_heartbeat and a Ceph pool in "
+                      "[storage] probes, or run host monitors in a cluster"
+                    : "run host monitors in a cluster, or replace that device with one that "
+                      "reports the power, such as a switched outlet",
+                "fencing level %u would be skipped: %s cannot be verified, and no host "
+                "monitor watches " MSK_HOST,
+                device->level, device->agent);
         }
     }
 }

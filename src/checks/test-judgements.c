@@ -72,6 +72,8 @@ static const Case cases[] = {
     {"blocklist-needs-a-cluster", 2, "*/host none; * bmc blocklist; site accepts",
      "fencing_level_skipped@h1 fencing_level_skipped@h2"},
     {"or-a-storage-heartbeat", 2, "*/host none; * bmc blocklist heartbeat; site accepts", ""},
+    {"blocklist-before-the-monitors", 2,
+     "*/instance none; */host none; * bmc blocklist; site accepts", "no_monitors!crash_unseen"},
     {"blocklist-alone", 2, "*/host none; * blocklist heartbeat; site accepts", ""},
     {"unverified-device", 3, "*/host none; * device; h2 unverified", ""},
     {"device-never-checked", 3, "*/host none; * device; h2 unverified; site no-device-checks",
