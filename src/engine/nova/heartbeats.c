@@ -14,6 +14,8 @@
  * least this long, and as long as Nova's service_down_time while the interval is unknown. */
 #define MIN_BREAK_US (INT64_C(30) * G_USEC_PER_SEC)
 #define BREAK_US     (INT64_C(60) * G_USEC_PER_SEC)
+/* A late heartbeat shortens the gap to the next one, so the interval is learned again and again. */
+#define N_GAPS 8u
 
 /* Whether changes of its time that Nova does not confirm are heartbeats. */
 typedef enum {
@@ -39,7 +41,8 @@ typedef struct {
     Changes changes;         /* since the last break or edit */
     bool dead;               /* it was known to be dead, and has not reported since */
     int64_t beat_us;         /* when its last report was seen; 0: never */
-    int64_t interval_us;     /* the shortest between two reports; 0: not known */
+    int64_t gaps_us[N_GAPS]; /* between its last reports, the newest first; 0: not seen */
+    int64_t interval_us;     /* the shortest of those; 0: not known */
     bool is_steady;          /* its last two reports came without a break */
     int64_t steady_since_us; /* it was seen to report without a break from then on */
     int64_t break_stamp;     /* its stamp throughout the last break that was seen; 0: none */
@@ -112,13 +115,26 @@ break_of(const Service *self)
 }
 
 static void
+add_gap(Service *self, int64_t gap_us)
+{
+    self->interval_us = gap_us;
+    for (unsigned i = N_GAPS - 1; i > 0; i--) {
+        self->gaps_us[i] = self->gaps_us[i - 1];
+        if (self->gaps_us[i] != 0) {
+            self->interval_us = MIN(self->interval_us, self->gaps_us[i]);
+        }
+    }
+    self->gaps_us[0] = gap_us;
+}
+
+static void
 on_heartbeat(Service *self, int64_t asked_us)
 {
     int64_t gap_us = asked_us - self->beat_us;
 
     self->is_steady = self->beat_us != 0 && gap_us <= break_of(self);
-    if (self->is_steady && (self->interval_us == 0 || gap_us < self->interval_us)) {
-        self->interval_us = gap_us;
+    if (self->is_steady) {
+        add_gap(self, gap_us);
     }
     if (asked_us - self->since_us > break_of(self)) {
         self->steady_since_us = asked_us;

@@ -323,6 +323,27 @@ test_an_expired_entry_of_memcached_does_not_interrupt_the_silence(void)
     msk_heartbeats_free(heartbeats);
 }
 
+/* Otherwise the host would be overdue before every second heartbeat, for good. */
+static void
+test_a_late_heartbeat_is_forgotten(void)
+{
+    MskHeartbeats *heartbeats = msk_heartbeats_new();
+
+    for (int64_t at_s = 1000; at_s <= 1200; at_s += 4) {
+        int64_t stamp = at_s - at_s % 10;
+
+        if (stamp == 1030) {
+            stamp = at_s < 1035 ? 1020 : 1035;
+        }
+        look(heartbeats, &(Look){at_s, stamp, stamp, 'u', 'u'});
+        if (at_s == 1040) {
+            g_assert_cmpint(life_of(heartbeats, "a", at_s).interval_us, ==, 4 * S);
+        }
+    }
+    g_assert_cmpint(life_of(heartbeats, "a", 1200).interval_us, ==, 8 * S);
+    msk_heartbeats_free(heartbeats);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -341,5 +362,7 @@ main(int argc, char **argv)
                     test_our_own_change_does_not_interrupt_the_silence);
     g_test_add_func("/heartbeats/an_expired_entry_of_memcached_does_not_interrupt_the_silence",
                     test_an_expired_entry_of_memcached_does_not_interrupt_the_silence);
+    g_test_add_func("/heartbeats/a_late_heartbeat_is_forgotten",
+                    test_a_late_heartbeat_is_forgotten);
     return g_test_run();
 }
