@@ -37,6 +37,7 @@ typedef struct MskOutage {
     MskOutageState state;
     int64_t start_us;
     int64_t end_us;      /* 0: it is down */
+    int64_t waited_us;   /* for its failed host, before the boot that has begun this outage */
     bool has_local_disk; /* which an evacuation replaces */
     bool has_successor;  /* the instance has a later outage */
     bool awaits_owner;   /* it was left down after a crash or a hang, and is known to be so still */

@@ -167,6 +167,11 @@ msk_history_begin_outage(MskHistoryBuilder *self, const char *uuid,
     if (outage->predecessor != NULL) {
         outage->predecessor->has_successor = true;
     }
+    if (before != NULL && before->state == MSK_OUTAGE_IS_LEFT_DOWN &&
+        before->entry->failure == MSK_FAILURE_HOST && failure->failure == MSK_FAILURE_REBOOT &&
+        g_str_equal(before->entry->host_uuid, failure->host_uuid)) {
+        outage->waited_us = MAX(outage->start_us - before->start_us, 0);
+    }
     take_over_stall(self, outage);
     (void) g_hash_table_replace(self->outages, outage->uuid, outage);
     return outage;

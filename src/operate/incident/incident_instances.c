@@ -135,7 +135,7 @@ add_outage(const Builder *self, MskIncidentHost *host, const MskOutage *outage)
     } else if (outage->start_us < one->since_us) {
         return;
     }
-    one->since_us = outage->start_us;
+    one->since_us = outage->start_us - outage->waited_us;
     if (!is_down_now(one)) {
         one->state = states[outage->state];
         one->end_us = outage->end_us;
