@@ -2,6 +2,7 @@
 #include "compute/nova_client.h"
 
 #include "compute/driver_call.h"
+#include "compute/projects.h"
 
 static const MskNovaClient *
 client_of(const MskCompute *self)
@@ -373,5 +374,6 @@ msk_compute_list_encrypted_volumes(MskCompute *self, int64_t timeout_us, GHashTa
 GHashTable *
 msk_compute_list_projects(MskCompute *self, int64_t timeout_us, GError **error)
 {
-    return client_of(self)->list_projects(self, timeout_us, error);
+    return self->driver->nova != NULL ? client_of(self)->list_projects(self, timeout_us, error)
+                                      : g_hash_table_new(g_str_hash, g_str_equal);
 }

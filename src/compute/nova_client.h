@@ -289,7 +289,3 @@ bool msk_compute_list_encrypted_volumes(MskCompute *self, int64_t timeout_us, GH
  */
 bool msk_compute_set_aggregate_host(MskCompute *self, MskComputeCall *call, int64_t aggregate_id,
                                     const char *host, bool member, GError **error);
-
-/** msk_compute_list_projects: queries Keystone. No recovery needs it.
- *  Returns: (transfer full) the ID of each project to its name. */
-GHashTable *msk_compute_list_projects(MskCompute *self, int64_t timeout_us, GError **error);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "program/operator_context.h"
 
-#include "compute/nova_client.h"
+#include "compute/projects.h"
 #include "engine/loop/backends.h"
 #include "program/compute_new.h"
 
@@ -41,11 +41,8 @@ msk_operator_context_new(MskConfig *config, MskStore *store, MskEventNotifier *e
 GHashTable *
 msk_operator_context_projects(const MskOperatorContext *self)
 {
-    MskCompute *compute = self->context.compute;
     g_autoptr(GError) error = NULL;
-    GHashTable *names = compute->driver->nova != NULL
-                            ? msk_compute_list_projects(compute, PROJECTS_US, &error)
-                            : NULL;
+    GHashTable *names = msk_compute_list_projects(self->context.compute, PROJECTS_US, &error);
 
     if (error != NULL) {
         log_debug("projects are shown without their names: %s", error->message);

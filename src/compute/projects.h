@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#pragma once
+
+/* projects: the names of the projects, for views. No recovery needs them. Threads: any. */
+
+#include "compute/compute.h"
+
+/** msk_compute_list_projects: queries Keystone. Blocks.
+ *  Returns: (transfer full) the ID of each project to its name; empty without OpenStack. */
+GHashTable *msk_compute_list_projects(MskCompute *self, int64_t timeout_us, GError **error);
