@@ -287,7 +287,8 @@ systemctl start mariadb
 mariadb -e "CREATE DATABASE masakari;
             GRANT ALL ON masakari.* TO masakari@'%' IDENTIFIED BY 'secret'"
 """
-UPGRADED_FROM = {"0.3.0": released.THIRD, "0.4.0": released.FOURTH, "0.5.0": released.FIFTH}
+UPGRADED_FROM = {"0.3.0": released.THIRD, "0.4.0": released.FOURTH, "0.5.0": released.FIFTH,
+                 "0.6.0": released.SIXTH}
 
 
 def running_versions(machine):

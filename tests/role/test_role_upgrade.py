@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The role upgrades two control hosts from 0.3.0, whose engines have to stop together, while
-notifications arrive. A first run is refused after it has installed the new programs."""
+"""The role upgrades two control hosts while notifications arrive: from the latest release, and from
+0.3.0, whose engines have to stop together. A first run is refused after it has installed the new
+programs."""
 import shutil
 
 import pytest
@@ -17,9 +18,9 @@ HOSTS = ["infra1", "infra2"]
 BIN = "/openstack/venvs/masakari-c-31.0.0/bin"
 
 
-def go_back(cloud):
+def go_back(cloud, commit):
     """Gives the control hosts the programs and an empty database of that release."""
-    old = released.build(released.THIRD)
+    old = released.build(commit)
     for host in (cloud.site[name] for name in HOSTS):
         host.run(["systemctl", "stop", *CONTROL])
         for name in [*CONTROL, "masakari-manage"]:
@@ -31,12 +32,13 @@ def go_back(cloud):
     cloud.play("--limit", "infra1", "--tags", "masakari-segments")
 
 
-def test_no_notification_is_lost(deployed):
+@pytest.mark.parametrize("commit", [released.LATEST, released.THIRD], ids=lambda commit: commit[:7])
+def test_no_notification_is_lost(deployed, commit):
     limit = ("--limit", ",".join(HOSTS))
     deployed.place(HOSTS, deployed.compute)
     deployed.balance(HOSTS)
     deployed.play(*limit, masakari_canary={})
-    go_back(deployed)
+    go_back(deployed, commit)
 
     with Crashes(deployed.control, "compute1", deployed.token(),
                  f"https://{VIP}:15868/v1") as crashes:
@@ -48,7 +50,8 @@ def test_no_notification_is_lost(deployed):
         assert active(deployed.control, "masakari-api") == api
         play = deployed.play(*limit)
         crashes.finish()
-    assert "changed: [infra1 -> infra2] => (item=infra2)" in play.changes()
+    has_stopped_others = "changed: [infra1 -> infra2] => (item=infra2)" in play.changes()
+    assert has_stopped_others == (commit in released.CONVERTED)
     for host in (deployed.site[name] for name in HOSTS):
         running = active(host, *CONTROL)
         assert [host.run([f"/proc/{pid}/exe", "--version"]).stdout.split()

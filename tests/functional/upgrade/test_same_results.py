@@ -5,8 +5,9 @@ import contextlib
 
 import pytest
 
-from kit.host import wait_until
+from kit.host import ROOT, wait_until
 from kit.pacemaker.fencing import write_devices
+from kit.product.alert_rules import ALERTS, check_firing
 from kit.product.findings import check_in, watch
 from kit.product.recovery_site import HOST_BACK, OVER
 from kit.upgrades import released
@@ -79,6 +80,10 @@ def wait_counted(both):
                "today's engine to list the instances of cmp1", 0.3)
 
 
+def files_of(site):
+    return {path.name: path.read_bytes() for path in site.services.dir.glob("*.conf")}
+
+
 @contextlib.contextmanager
 def upgraded(release, situation, set_up=with_outlets):
     with side_by_side(release, CORRECTIONS.get(situation)) as both:
@@ -89,25 +94,30 @@ def upgraded(release, situation, set_up=with_outlets):
 
 
 @pytest.mark.parametrize("set_up", [with_pacemaker, without_a_cluster])
-def test_a_healthy_site_needs_only_db_sync_and_a_restart(release, set_up):
+def test_a_healthy_site_needs_only_db_sync_and_a_restart(release, set_up, tmp_path):
+    rules = ALERTS, released.source(released.LATEST) / ALERTS.relative_to(ROOT)
     with side_by_side(release, CORRECTIONS.get(set_up.__name__)) as both:
         both.do(set_up)
         both.old.replace_api(release)
         start_engines(both)
         wait_until(lambda: both.new.doctor()["exit"] == 0, PATIENCE_S, "a healthy site", 1)
+        files = files_of(both.new)
         both.new.upgrade()
         both.compare_views("healthy")
         both.compare({"doctor": lambda site: site.doctor()})
+        check_firing(tmp_path, both.new.scrape(), rules, [])
 
         # The checks take several turns to open and close a finding, so any other has opened too.
         both.do(lambda site: check_in(site.services, "cmp2", stopped=True))
         both.alert(event="finding_opened", name="monitor_dead")
         both.compare_views("dead monitor")
+        check_firing(tmp_path, both.new.scrape(), rules[:1], ["MasakariFinding"])
         both.status("monitors", "monitors --json")
         both.do(lambda site: check_in(site.services, "cmp2"))
         both.alert(event="finding_closed", name="monitor_dead")
         assert {one["input"]["name"] for one in both.new.alerts()} == {"monitor_dead"}
         assert both.new.doctor("--quiet") == {"exit": 0, "tables": [], "lines": set()}
+        assert files_of(both.new) == files != {}
 
 
 def test_a_host_is_held_evacuated_and_taken_back(release):

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The rules for Prometheus and the dashboard, and time series with which promtool tests them."""
 import subprocess
+import time as clock
 
 import yaml
+from prometheus_client.parser import text_string_to_metric_families
 
 from kit.host import ROOT
 
@@ -49,3 +51,25 @@ def promtool(tmp_path, evaluation, tests, files=(ALERTS,)):
     done = subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], text=True,
                           timeout=600, capture_output=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def check_firing(tmp_path, page, files, alertnames):
+    """Only these rules fire if an engine's metrics stay for five hours as they are on this page.
+    Those that are times advance with the clock."""
+    now, series = clock.time(), {}
+    for family in text_string_to_metric_families(page):
+        for name, labels, value, *_ in family.samples if family.type != "histogram" else ():
+            labelled = ",".join(f'{key}="{text}"' for key, text in labels.items())
+            is_time = name.endswith("_seconds") and abs(value - now) < 86400
+            series[f"{name}{{{labelled}}}"] = (
+                (lambda time, ahead=value - now: round(time + ahead)) if is_time
+                else during(0, value=value))
+    series.pop(f"{LEASE}{{}}")
+    for file in files:
+        promtool(tmp_path, 300, [{
+            "interval": "300s", "input_series": list(sampled(series, 300, 5 * 3600)),
+            "promql_expr_test": [{
+                "expr": 'max by (alertname) (max_over_time(ALERTS{alertstate="firing"}[6h]))',
+                "eval_time": "5h",
+                "exp_samples": [{"labels": f'{{alertname="{name}"}}', "value": 1}
+                                for name in alertnames]}]}], [file])

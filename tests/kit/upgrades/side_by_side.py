@@ -121,10 +121,14 @@ class ScriptedSite(Upgrade):
         return {f"{one['kind']} {one['host']} {one['instance_name']}": one
                 for one in reversed(events)}
 
-    def metrics(self) -> dict[str, Any]:
-        """The engine's."""
+    def scrape(self) -> str:
+        """The engine's page of metrics."""
         port = self.services.options["metrics"]["engine_port"]
-        return outputs.of_metrics(Rest(port, prefix="").call("GET", "/metrics")[2].decode())
+        return str(Rest(port, prefix="").call("GET", "/metrics")[2].decode())
+
+    def metrics(self) -> dict[str, Any]:
+        """What is compared of that."""
+        return outputs.of_metrics(self.scrape())
 
     def alerts(self, **values: object) -> list[dict[str, Any]]:
         """What the alert program was given with the messages that have these values."""
