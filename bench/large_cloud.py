@@ -27,6 +27,7 @@ LINKS = ("notification_uuid", "parent_uuid", "vmove_uuid", "uuid")
 NO_HISTORY = ("masakari_c_host_states", "masakari_c_wishes")  # one row for each host or instance
 DATETIMES = ("created_at", "updated_at", "generated_time", "start_time", "end_time")
 DAY_US = 86400 * 10**6
+SCATTER = 2654435761  # real UUIDs are random, so neighbours in time share no page of an index
 HELD = 100
 SETTLE_S, WATCH_S = 5, 20
 
@@ -161,7 +162,7 @@ class LargeCloud(contextlib.ExitStack):
             values: list[object] = []
             for number in numbers:
                 at = start + HISTORY_DAYS * 86400 * number / count
-                values += [f"{number:08x}", int(number % HOST_FAILURE_EVERY == 0),
+                values += [f"{number * SCATTER % 2**32:08x}", int(number % HOST_FAILURE_EVERY == 0),
                            time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(at)), int(at * 10**6),
                            *hosts[(number + number // len(hosts)) % len(hosts)]]
             execute("INSERT INTO copies VALUES " + ", ".join(["(?, ?, ?, ?, ?, ?)"] * len(numbers)),
@@ -199,7 +200,7 @@ class LargeCloud(contextlib.ExitStack):
         execute(f"INSERT INTO {table} (`{'`, `'.join(columns)}`) SELECT "
                 + ", ".join(self._copied(column, rows, owned) for column in columns)
                 + f" FROM copies c CROSS JOIN ({originals}) o WHERE c.is_of_host = {is_of_host}"
-                " ORDER BY c.prefix, o.position",
+                " ORDER BY c.at_us, o.position",
                 [value for position, row in enumerate(rows)
                  for value in (position, *(row[column] for column in columns))])
 

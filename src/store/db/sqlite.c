@@ -516,7 +516,7 @@ const MskDbDriver msk_sqlite_driver = {
     .has_table = has_table,
     .has_index = has_index,
     /* With the small cache of the daemons, each page would be read and written many times. */
-    .for_bulk_work = "PRAGMA cache_size = -65536; PRAGMA wal_autocheckpoint = 16384",
+    .for_bulk_work = "PRAGMA cache_size = -393216; PRAGMA wal_autocheckpoint = 16384",
     .now_us = now_us,
     .check = check,
     .check_writable = check_writable,

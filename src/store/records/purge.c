@@ -11,6 +11,12 @@
  * notification can have thousands of events, and no recovery is to notice the engines' purge. */
 #define BATCH            500
 #define BACKGROUND_BATCH 20
+/* SQLite writes each changed page at each commit, and UUIDs scatter a batch over their indexes. In
+ * a long history, hardly two rows of a small batch would share a page. So a purge that would take
+ * more than a few seconds has ten batches instead, of a second or two each. */
+#define LONG_PURGE   20000
+#define LONG_BATCHES 10
+#define MAX_BATCH    12000
 
 #define MAX_DEPENDENTS 16
 
@@ -117,6 +123,7 @@ typedef struct {
     MskDbValue before;
     int64_t limit;
     bool is_background;
+    unsigned batch;  /* rows in one transaction */
     GArray *ids;     /* of int64_t: the rows to remove, ascending */
     unsigned next;   /* the first of @ids in this batch */
     int64_t removed; /* by the last transaction */
@@ -131,9 +138,13 @@ purge_clear(Purge *self)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Purge, purge_clear)
 
 static unsigned
-batch_of(const Purge *self)
+choose_batch(const Purge *self, const MskDbDriver *driver)
 {
-    return self->is_background ? BACKGROUND_BATCH : BATCH;
+    bool is_long = !driver->is_server && self->ids->len > LONG_PURGE;
+
+    return self->is_background ? BACKGROUND_BATCH
+           : is_long           ? MIN(self->ids->len / LONG_BATCHES + 1, MAX_BATCH)
+                               : BATCH;
 }
 
 static int
@@ -193,7 +204,7 @@ read_key_if_due(MskDbStatement *row)
 static GPtrArray *
 read_keys(MskDb *db, const Purge *purge, GError **error)
 {
-    size_t n = MIN(purge->ids->len - purge->next, batch_of(purge));
+    size_t n = MIN(purge->ids->len - purge->next, purge->batch);
     g_autofree char *marks = placeholders(n);
     g_autofree char *sql =
         g_strdup_printf("SELECT %s, CASE WHEN %s THEN 1 ELSE 0 END FROM %s WHERE id IN (%s)",
@@ -228,7 +239,7 @@ remove_work(MskDb *db, void *data, GError **error)
         return MSK_STORE_FAILED;
     }
     g_autoptr(GPtrArray) keys = read_keys(db, purge, error);
-    g_autofree MskDbValue *values = g_new(MskDbValue, BATCH);
+    g_autofree MskDbValue *values = g_new(MskDbValue, purge->batch);
     size_t n = 0;
 
     if (keys == NULL) {
@@ -324,7 +335,8 @@ purge_all(MskStore *self, int64_t age_s, int64_t left, MskPurgePause pause, void
         if (purge.limit > 0 && msk_store_read(self, find_work, &purge, error) != MSK_STORE_DONE) {
             return false;
         }
-        for (; purge.next < purge.ids->len; purge.next += batch_of(&purge)) {
+        purge.batch = choose_batch(&purge, msk_store_dialect(self));
+        for (; purge.next < purge.ids->len; purge.next += purge.batch) {
             if (pause != NULL && !pause(pause_data)) {
                 return true;
             }
