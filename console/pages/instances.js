@@ -25,7 +25,8 @@ export function openInstances({ host }) {
     const drawList = (answer, { backend }) => {
         const found = search.filter(
             answer.instances.filter((one) => host === undefined || one.host === host),
-            (one) => [one.name, one.uuid, one.host, one.segment, one.project, one.project_name ?? null]);
+            (one) => [one.name, one.uuid, one.host, one.segment, one.project,
+                      one.project_name ?? null]);
         const shown = { ...answer, instances: found.slice(0, search.limit) };
 
         if (found.length === 0) {
@@ -33,7 +34,7 @@ export function openInstances({ host }) {
                 !answer.instances.some((one) => one.project_name);
 
             return nothing(`There is no such instance.${lacksNames
-                ? " Keystone has not listed the names of the projects, so search for a project's ID."
+                ? " Keystone has not listed the projects' names, so search for a project's ID."
                 : ""}`);
         }
         return [
