@@ -30,7 +30,6 @@ SPARE = "h4"
 STORAGE = "/srv/kvm"
 SWITCH = f"{NETWORK}.254"
 LIMIT_S = 400
-STORM_WINDOW_S = 300
 NOT_IN_IMAGE = {
     "trixie": ["libvirt-daemon-lock", "libvirt-daemon-plugin-lockd", "fence-agents-ipmilan",
                "ipmitool"],
@@ -125,10 +124,10 @@ class Hosts:
         self.off.add(name)
         self.frozen.add(name)
 
-    def leave_storm_window(self):
-        """Waits for as long as the manual asks between two failures of hosts."""
+    def wait_since_failure(self, seconds):
+        """The engine takes failures of hosts that are close in time for related."""
         if self.failed_at is not None:
-            time.sleep(max(0, self.failed_at + STORM_WINDOW_S - time.monotonic()))
+            time.sleep(max(0, self.failed_at + seconds - time.monotonic()))
 
     def leader(self):
         """The host whose engine has run longest, and so does what only one engine does."""

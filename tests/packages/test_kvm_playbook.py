@@ -17,6 +17,8 @@ from packages.kvm_site import CLUSTERS_PAGE, LIMIT_S, NAMES, PAGE, SPARE, STORAG
 
 pytestmark = [pytest.mark.xdist_group("packages"), pytest.mark.timeout(3600), pytest.mark.full]
 OPERATOR_S = 45  # longer than Galera's own time-outs
+STORM_WINDOW_S = 300
+SUSPECT_INSTANCE_S = 600  # an instance is blamed if its new host freezes within this time
 CLUSTER_UNITS = "corosync pacemaker masakari-hostmonitor"
 WITH_CLUSTER = pytest.mark.parametrize("installed", [("trixie", True)], indirect=True, ids=["13"])
 
@@ -151,7 +153,7 @@ def test_virtlockd_refuses_a_second_start(hosts):
 
 
 def test_a_host_freezes_with_the_engine_that_leads(hosts):
-    hosts.leave_storm_window()
+    hosts.wait_since_failure(SUSPECT_INSTANCE_S)
     victim = hosts.leader()
     hosts.start(victim, "proxy")
     writer = hosts.disks["proxy"].writer()
@@ -194,7 +196,7 @@ def test_a_host_is_rebooted_with_its_instances(hosts):
 
 def test_a_host_that_is_cut_off_is_fenced_and_fences_nobody(hosts):
     """Its engine finds both other hosts silent and reaches their BMCs, but has no database."""
-    hosts.leave_storm_window()
+    hosts.wait_since_failure(STORM_WINDOW_S)
     victim = hosts.leader()
     others = [name for name in NAMES if name != victim]
     hosts.start(victim, "cache")
@@ -221,9 +223,9 @@ def power_cut(hosts, back):
     hosts.site.cut_power()
     hosts.off.update(NAMES)
     writers = {name: disk.writer() for name, disk in hosts.disks.items()}
-    for name in back:
+    for name in (*back, "admin"):
         hosts.boot(name)
-    for name in back:
+    for name in (*back, "admin"):
         hosts.site[name].wait_init(LIMIT_S)
     return writers
 
