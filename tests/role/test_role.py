@@ -132,7 +132,9 @@ def test_the_differences_of_a_first_run_show_no_secret(deployed):
 
 def test_the_canary_comes_after_all_hosts(deployed):
     tasks = re.findall(r"^TASK \[os_masakari : (.*?)\]", deployed.first.text, re.MULTILINE)
-    assert "Test the recovery of an instance" in tasks[-10:]
+    before = tasks[:tasks.index("Test the recovery of an instance")]
+    assert before.count("Register the compute hosts") == tasks.count(
+        "Register the compute hosts") == 2  # once in each batch
     assert tasks.count("Report the findings") == 1
 
 

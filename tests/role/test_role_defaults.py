@@ -80,7 +80,7 @@ def test_the_guides_example_is_the_recommended_set_up(tmp_path):
     assert devices["cmp1.example.org ceph"]["hosts"] == '"cmp1.example.org=10.1.0.11"'
     assert play.result("infra1", "packages") == ["fence-agents", "ipmitool", "librados2"]
     assert "NO BLOCKLIST: cmp2.example.org: the host also runs Ceph" in play.text
-    assert "NOBODY WOULD BE TOLD" not in play.text
+    assert "NOBODY WOULD BE TOLD" not in play.text and "NO POOL" not in play.text
 
 
 @pytest.mark.full
@@ -96,6 +96,7 @@ def test_a_variable_that_is_set_wins_over_the_set(tmp_path):
     assert play.result("infra1", "masakari.conf")["fencing"]["accept_blocklist"] == "False"
     assert play.result("cmp1", "mode") == ["external"]
     assert "librados2" in play.result("infra1", "packages")
+    assert "NO POOL: the role has found no Ceph pool" in play.text
 
 
 @pytest.mark.full

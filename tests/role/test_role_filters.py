@@ -31,6 +31,8 @@ def test_the_hosts_are_named_from_what_the_real_programs_print():
     assert ": cmp1: no engine runs, so nothing is recovered; remedy: start masakari-engine" in said
     assert ": cmp1: none of its monitors has checked in" in said
     assert ": cmp2: its state is maintenance" in said
+    unfenced = "\n".join(PROTECTION["unfenced"](*results))
+    assert ": cmp1: none of its monitors has checked in" in unfenced and "cmp2" not in unfenced
     assert PROTECTION["is_settling"](results[1])
     assert [PROTECTION["awaits_check_ins"](results[0], [name]) for name in ("cmp1", "cmp2")] == [
         True, False]
@@ -150,7 +152,7 @@ def test_the_segment_for_all_hosts_follows_last():
     ([], ["a", "repaired"], [f"a: {PROTECTION['MUTE']}"]),
 ])
 def test_only_the_fencing_of_hosts_in_service_fails_a_run(findings, mute, expected):
-    hosts = {"hosts": [{"name": name, "segment": "one", "state": state}
+    hosts = {"hosts": [{"name": name, "segment": "one", "state": state, "verified": True}
                        for name, state in (("a", "in_service"), ("repaired", "maintenance"))]}
     assert PROTECTION["unfenced"](
         {"stdout": json.dumps(hosts)}, {"stdout": json.dumps(findings)}, mute) == [

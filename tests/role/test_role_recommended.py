@@ -62,6 +62,7 @@ def test_a_run_passes_only_when_a_message_has_arrived_and_each_device_works(depl
                                   f"[global]\nmon_host = {control.address}\n")
     play = deployed.configure("--diff", ok=False, masakari_ceph_fencing_key=KEY, **variables)
     assert "fence_ceph_blocklist" in failure(play) and KEY not in play.text
+    assert "NO POOL" in play.text[play.text.rindex("the blocklist still need"):]
     assert control.read("/run/told").count("A test from infra1") == 1
     assert KEY in control.run(["runuser", "-u", "masakari", "cat",
                                "/etc/masakari/ceph.client.fence.keyring"]).stdout

@@ -97,6 +97,8 @@ def unfenced(hosts: Result, doctor: Result, mute: Iterable[str] = ()) -> list[st
     found: dict[str, set[str]] = {}
     for host in _answer(hosts)["hosts"]:
         reasons = [_words(one, host["name"]) for one in faults if _concerns(one, host)]
+        # The engine fences no silent host that has never checked in, and doctor cannot judge it.
+        reasons += [] if host.get("verified") else [NO_CHECK_IN]
         reasons += [MUTE] if _short(host["name"]) in mute_names else []
         for reason in reasons if host["state"] == "in_service" else []:
             found.setdefault(reason, set()).add(host["name"])

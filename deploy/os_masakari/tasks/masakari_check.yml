@@ -235,5 +235,5 @@
       {%-   set _ = notices.append('masakari-' ~ name ~ ' is enabled on ' ~ inventory_hostname ~ ' and will be stopped: it is not in '
               ~ 'masakari_monitors, or the host is not in nova_compute') -%}
       {%- endfor -%}
-      {{ notices + _masakari_unblockable | default([]) + (_masakari_untold if _masakari_is_first_play_host else []) }}
+      {{ notices + _masakari_ceph_notices | default([]) | flatten + (_masakari_untold if _masakari_is_first_play_host else []) }}
   when: _masakari_notices | length > 0

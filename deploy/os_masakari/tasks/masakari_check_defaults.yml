@@ -84,4 +84,17 @@
 
     - name: Note the hosts that Ceph cannot fence, for the end of the run
       ansible.builtin.set_fact:
-        _masakari_unblockable: "{{ _masakari_ceph_hosts | masakari_ceph_notices }}"
+        _masakari_ceph_notices: "{{ _masakari_ceph_hosts | masakari_ceph_notices }}"
+
+- name: Note a compute host that has no pool for its heartbeat
+  ansible.builtin.set_fact:
+    _masakari_ceph_notices:
+      - >-
+        NO POOL: the role has found no Ceph pool in the variables of Nova and Cinder, so a host writes its storage heartbeat only once
+        it has had an instance in Ceph; remedy: set masakari_storage_probes, such as [rbd:volumes].
+      - "{{ _masakari_ceph_notices | default([]) }}"
+  when:
+    - _masakari_has_ceph_key
+    - inventory_hostname in _masakari_computes
+    - masakari_storage_probes | select('match', 'rbd:') | list | length == 0
+    - masakari_monitors_conf_overrides.storage.probes is not defined

@@ -44,11 +44,11 @@
         _masakari_unprotected: "{{ _masakari_expected | masakari_unprotected(_masakari_hosts, _masakari_links, _masakari_unfenceable) }}"
         _masakari_unfenced: "{{ _masakari_hosts | masakari_unfenced(_masakari_links, _masakari_unfenceable) if masakari_require_fencing | bool else [] }}"
 
-- name: Name the hosts that Ceph cannot fence
+- name: Say what the heartbeat and the blocklist still need
   ansible.builtin.debug:
     msg: "{{ _masakari_notices }}"
   vars:
-    _masakari_notices: "{{ ansible_play_hosts_all | map('extract', hostvars, '_masakari_unblockable') | map('default', []) | flatten | unique }}"
+    _masakari_notices: "{{ ansible_play_hosts_all | map('extract', hostvars, '_masakari_ceph_notices') | map('default', []) | flatten | unique }}"
   when: _masakari_notices | length > 0
 
 - name: Report the protection of the hosts
