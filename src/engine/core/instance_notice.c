@@ -137,6 +137,18 @@ find_run_number(const MskInstanceRecord *record, const MskInstanceNotice *notice
     return notice->run == 0 && is_same_domain ? last->number : notice->run;
 }
 
+/* A restart stops a guest that still has its process. Without numbers, only its time tells the
+ * notification of that stop from one of the next run. */
+static bool
+is_stop_of_restart(const MskInstanceRecord *record, const MskInstanceNotice *notice)
+{
+    bool had_process = record->need == MSK_NEED_RESTART_AFTER_HANG ||
+                       record->need == MSK_NEED_RESTART_AFTER_ERRORS;
+
+    return had_process && record->run.state == MSK_RUN_OUTDATED &&
+           msk_is_later(msk_time_add(record->started_at, MSK_SYNCED_SKEW_US), notice->happened_at);
+}
+
 static bool
 is_of_earlier_run(const MskInstanceRecord *record, const MskInstanceNotice *notice, int64_t number)
 {
@@ -144,6 +156,9 @@ is_of_earlier_run(const MskInstanceRecord *record, const MskInstanceNotice *noti
 
     if (number != 0) {
         return number < last->number || (number == last->number && last->state == MSK_RUN_OUTDATED);
+    }
+    if (notice->kind == MSK_NOTICE_STOPPED) {
+        return is_stop_of_restart(record, notice);
     }
     /* The hypervisor can refute a crash, but not a hang or I/O errors. */
     return (notice->kind == MSK_NOTICE_HANGS || notice->kind == MSK_NOTICE_HAD_IO_ERRORS) &&
