@@ -64,12 +64,19 @@ operator_confirms_off(SimHost *host)
     }
 }
 
+/* If the fence device of @host is suspect, that also releases the host which was lost after it. */
 void
 operator_releases(SimHost *host)
 {
-    if (!is_removed(host)) {
-        run_lifting(sim_release, host);
+    g_autoptr(MskHostRecord) record = is_removed(host) ? NULL : sim_host_status(host->name);
+
+    if (record == NULL || !sim_run_lifting(sim_release, host)) {
+        return;
     }
+    if (record->power.victim != NULL && sim_find_host(record->power.victim) != NULL) {
+        sim_hold(sim_find_host(record->power.victim), SIM_HOLD_STORM, false);
+    }
+    sim_wake_engines();
 }
 
 /* In the engine's words, or in Nova's. @reason: (nullable) */
