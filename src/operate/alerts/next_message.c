@@ -87,6 +87,13 @@ part_at(const MskIncidentFacts *facts, unsigned i)
     return &g_array_index(facts->parts, MskIncidentPart, i);
 }
 
+/* An engine that has just started sees such parts once, which the others have forgotten. */
+static bool
+is_old(const MskIncidentPart *part, int64_t now_s)
+{
+    return part->end_s != 0 && part->end_s <= now_s - MSK_OLD_PART_S;
+}
+
 static MskPartNews
 news_of(const MskIncidentPart *part, Told told, int64_t now_s)
 {
@@ -105,8 +112,7 @@ news_of(const MskIncidentPart *part, Told told, int64_t now_s)
     if (was_open) {
         return MSK_NEWS_OF_END;
     }
-    /* An engine that has just started sees the old parts once, which the others have forgotten. */
-    if (part->is_harmless || part->end_s <= MAX(told.end_s, now_s - MSK_OLD_PART_S)) {
+    if (part->is_harmless || part->end_s <= told.end_s || is_old(part, now_s)) {
         return MSK_NO_NEWS;
     }
     /* A quick restart is told only by its end. */
@@ -338,7 +344,9 @@ note_sent(MskIncidentMemory *memory, const MskIncidentFacts *facts, MskIncidentM
     for (unsigned i = 0; i < facts->parts->len; i++) {
         const MskIncidentPart *part = part_at(facts, i);
 
-        remember(memory, part, (Told){.end_s = part->end_s, .n_back = part->n_back});
+        if (!is_old(part, now_s)) {
+            remember(memory, part, (Told){.end_s = part->end_s, .n_back = part->n_back});
+        }
         if (part->kind == MSK_PART_INSTANCE && part->news != MSK_NO_NEWS) {
             memory->series_s = now_s;
         }

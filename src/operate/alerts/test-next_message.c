@@ -198,6 +198,20 @@ test_case(const void *data)
     g_assert_cmpstr(sent->str, ==, one->messages);
 }
 
+/* Each round of the engine parses the memory. */
+static void
+test_old_parts_are_not_remembered(void)
+{
+    g_auto(MskIncidentFacts) facts = msk_incident_facts_new();
+    json_auto_t *stored = NULL;
+
+    add_part(&facts, 'x');
+    apply(&facts, "a", EPOCH_S, EPOCH_S);
+    g_assert_cmpint(step(&stored, &facts, EPOCH_S), ==, MSK_NO_MESSAGE);
+    g_assert_cmpint(step(&stored, &facts, EPOCH_S + 2), ==, MSK_INCIDENT_BEGAN);
+    g_assert_cmpuint(json_object_size(json_object_get(stored, "told")), ==, 1);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -209,5 +223,6 @@ main(int argc, char **argv)
         g_test_add_data_func(path, &cases[i], test_case);
     }
     g_test_add_func("/next_message/the-memory-of-0.6.0-is-kept", test_the_memory_of_0_6_0_is_kept);
+    g_test_add_func("/next_message/old-parts", test_old_parts_are_not_remembered);
     return g_test_run();
 }
