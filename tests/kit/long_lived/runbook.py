@@ -63,6 +63,10 @@ class Runbook:
             done = self._site.manage(f"host return {machine.name} --move-back", check=False)
             if "restart nova-compute on this one" in done.stderr:
                 self._site.cloud.restart_compute(machine)
+            if "take that one back first" in done.stdout:
+                for other in self._site.hosts:
+                    if self._site.shown(other)["state"] == "returning":
+                        self._site.manage(f"host return {other.name}", check=False)
             return [(done.stderr or done.stdout).strip()] if done.returncode else []
 
         self._judge.insist("Does the runbook lead back to green?", refusal)

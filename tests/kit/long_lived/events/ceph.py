@@ -15,12 +15,11 @@ from kit.long_lived.scene import CHECK_IN_S, Scene, event
 OUTAGE_S = 120  # twice as long as the engine takes to fence a silent host
 
 
-def wait_for_isolation(scene: Scene, *hosts: ComputeHost) -> None:
-    """The views have to say that these hosts still work, and the operator has to be called."""
-    scene.judge.wait("the hosts to be shown as isolated",
-                     lambda: all(scene.site.shown(machine)["isolated"] for machine in hosts))
-    for machine in hosts:
-        scene.judge.wait_for_call(machine)
+def wait_for_isolation(scene: Scene, machine: ComputeHost) -> None:
+    """The views have to say that a host still works, and the operator has to be called."""
+    scene.judge.wait(f"{machine.name} to be shown as isolated",
+                     lambda: scene.site.shown(machine)["isolated"])
+    scene.judge.wait_for_call(machine)
 
 
 def pull_power_cords(scene: Scene, *hosts: ComputeHost) -> None:
@@ -54,13 +53,15 @@ def management_cable_is_pulled(scene: Scene) -> None:
 def management_switch_fails(scene: Scene) -> None:
     """All hosts lose their management network for longer than storm_window, and Ceph stalls."""
     hosts, end = scene.working_hosts(), time.monotonic() + LONG_OUTAGE_S
+    messages = Messages(scene.site)
     for machine in hosts:
         machine.connect(False)
-    wait_for_isolation(scene, *hosts)
+    # docs/reference/host-recovery.md: while no host is heard, none has to count as missing.
+    scene.judge.wait("a message that no monitor checks in", lambda: any(
+        "no_check_ins" in one["summary"] for one in messages.sent()))
     with scene.storage.ceph.stalled():
         scene.judge.let_pass(OUTAGE_S)
     scene.judge.let_pass(max(end - time.monotonic(), OUTAGE_S))
-    wait_for_isolation(scene, *hosts)
     for machine in hosts:
         machine.connect(True)
 
