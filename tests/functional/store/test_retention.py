@@ -52,7 +52,8 @@ def bytes_written_by_purge(n_notifications):
                 " INSERT INTO notifications (notification_uuid, type, payload, status, deleted,"
                 " source_host_uuid, generated_time, updated_at) SELECT hex(randomblob(18)), 'VM',"
                 " '{}', 'finished', 0, '', '2020-01-01',"
-                " iif(2 * i < :n, '2020-01-01', '2999-01-01') FROM n", {"n": n_notifications})
+                " CASE WHEN 2 * i < :n THEN '2020-01-01' ELSE '2999-01-01' END FROM n",
+                {"n": n_notifications})
         with subprocess.Popen([program("masakari-manage"), "--config-file", services.config_file(),
                                "db", "purge"], stderr=subprocess.PIPE, text=True) as purge:
             assert f" {n_notifications // 2} rows removed" in purge.stderr.read()
