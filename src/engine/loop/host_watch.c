@@ -321,17 +321,14 @@ check_arrivals(const MskJob *job)
     }
 }
 
-/* An arrival becomes less likely with time, and a host can be down for months. Each check takes
- * three requests, so the hosts of a rack are checked later and less often. */
+/* An arrival becomes less likely with time, and a host can be down for months. */
 static void
-watch_arrivals(MskJobs *jobs, const MskHostRecord *record, const MskHostOverview *overview)
+watch_arrivals(MskJobs *jobs, const MskHostRecord *record, MskRecordTime now)
 {
     g_autofree char *key = g_strconcat("arrivals on ", record->host->uuid, NULL);
-    int64_t age_us = msk_age_us(record->since, overview->now);
-    int64_t turn_us = MIN(overview->troubled->len * MSK_SECONDS(2), MSK_DEPARTURE_POLL_US);
+    int64_t age_us = msk_age_us(record->since, now);
 
-    if ((turn_us <= MSK_RETURN_POLL_US || age_us >= turn_us) &&
-        msk_jobs_is_due(jobs, key, MAX(age_us / 4, MAX(turn_us, MSK_RETURN_POLL_US)))) {
+    if (msk_jobs_is_due(jobs, key, MAX(age_us / 4, MSK_RETURN_POLL_US))) {
         msk_jobs_start(jobs, key, check_arrivals, msk_host_record_copy(record),
                        (GDestroyNotify) msk_host_record_free);
     }
@@ -688,7 +685,7 @@ msk_watch_host(const MskRecoveryContext *context, MskJobs *jobs, const MskHostOv
     }
     /* On plain KVM hosts the inventory follows each instance that leaves a host. */
     if (queries.arrivals && !context->host_backend->has_placements) {
-        watch_arrivals(jobs, record, overview);
+        watch_arrivals(jobs, record, overview->now);
     }
     if (action != MSK_HOST_REST && !record->attempts.is_claimed &&
         msk_jobs_is_due(jobs, key, interval_us)) {

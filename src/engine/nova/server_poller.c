@@ -11,8 +11,6 @@
 #define POLLS_PER_AGE 5
 /* More evacuations than this share the cost of a poll, and end more often. */
 #define FEW_EVACUATIONS 8
-/* But with more than this, further polls would hardly keep more of them under way. */
-#define MANY_EVACUATIONS 16
 /* The last of a wave end soon after the others, and the recovery ends with them. */
 #define LAST_EVACUATIONS 3
 #define LAST_INTERVAL_US INT64_C(700000)
@@ -43,7 +41,6 @@ struct MskServerPoller {
     int64_t answered_us;
     int64_t answer_took_us;
     int64_t ended_us;    /* when a poll has last found an end; or 0 */
-    int64_t usual_us;    /* how long the evacuation had taken that ended then */
     int64_t next_us;     /* the earliest next poll, after a failure */
     unsigned n_failures; /* consecutive */
 };
@@ -89,8 +86,7 @@ find_interval(int64_t age_us, int64_t request_us, unsigned n)
 {
     int64_t interval_us = MIN(MAX(age_us / POLLS_PER_AGE, 2 * request_us), MAX_INTERVAL_US);
 
-    return MAX(interval_us * FEW_EVACUATIONS / CLAMP(n, FEW_EVACUATIONS, MANY_EVACUATIONS),
-               MIN_INTERVAL_US);
+    return MAX(interval_us * FEW_EVACUATIONS / MAX(n, FEW_EVACUATIONS), MIN_INTERVAL_US);
 }
 
 /* The lock is held, and there is a waiter. */
@@ -106,10 +102,8 @@ next_poll(const MskServerPoller *self)
         n_open += waiter->found == MSK_POLLED_END ? 0 : 1;
         oldest = waiter->wait->began_us < oldest->began_us ? waiter->wait : oldest;
     }
-    /* The evacuations of a further wave will take about as long as those before them. */
-    bool is_further_wave = n_open > FEW_EVACUATIONS && self->ended_us > oldest->began_us - LONG_US;
-    int64_t age_us = MAX(msk_now_us() - oldest->began_us, is_further_wave ? self->usual_us : 0);
-    int64_t interval_us = find_interval(age_us, oldest->request_us, self->waiters->len);
+    int64_t interval_us =
+        find_interval(msk_now_us() - oldest->began_us, oldest->request_us, self->waiters->len);
     int64_t rest_us = MIN(BUSY_SHARE * self->answer_took_us, MAX_REST_US);
 
     if (n_open <= LAST_EVACUATIONS && self->ended_us > oldest->began_us &&
@@ -186,13 +180,9 @@ poll(MskServerPoller *self, MskRecovery *recovery)
     for (unsigned i = 0; i < self->waiters->len; i++) {
         Waiter *waiter = g_ptr_array_index(self->waiters, i);
 
-        if (waiter->found != MSK_POLLED_NOTHING) {
-            continue;
-        }
-        note_changes(waiter, changed);
-        if (waiter->found == MSK_POLLED_END) {
-            self->ended_us = self->answered_us;
-            self->usual_us = self->answered_us - waiter->wait->began_us;
+        if (waiter->found == MSK_POLLED_NOTHING) {
+            note_changes(waiter, changed);
+            self->ended_us = waiter->found == MSK_POLLED_END ? self->answered_us : self->ended_us;
         }
     }
     g_mutex_unlock(&self->lock);

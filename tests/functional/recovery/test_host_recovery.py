@@ -88,21 +88,6 @@ def test_hosts_that_fail_together_share_what_is_asked():
         assert nova.calls["servers"] <= 2 * len(dead) + 3 * took_s, (nova.calls, took_s)
 
 
-@pytest.mark.full
-def test_the_empty_hosts_of_a_rack_are_listed_once_a_minute():
-    dead = [f"cmp{number}" for number in range(30)]
-    with ModelNova(hosts=(*dead, "alive")) as nova, Site(nova) as site:
-        site.segment_of("auto", *dead, "alive")
-        for host in dead:
-            nova.kill_host(host, ago_s=90)
-        reports = [site.report(host) for host in dead]
-        site.engine()
-        assert {site.end(report)["status"] for report in reports} == {"finished"}
-        nova.calls.clear()
-        time.sleep(25)
-        assert nova.calls["servers"] <= len(dead), nova.calls
-
-
 def reserved_hosts(site):
     """Those that the API shows as reserved."""
     segment, = site.rest.get("/segments")["segments"]
