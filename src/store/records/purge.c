@@ -12,11 +12,10 @@
 #define BATCH            500
 #define BACKGROUND_BATCH 20
 /* SQLite writes each changed page at each commit, and UUIDs scatter a batch over their indexes. In
- * a long history, hardly two rows of a small batch would share a page. So a purge that would take
- * more than a few seconds has ten batches instead, of a second or two each. */
-#define LONG_PURGE   20000
-#define LONG_BATCHES 10
-#define MAX_BATCH    12000
+ * a long history, hardly two rows of a small batch would share a page. So its batches grow with the
+ * purge, until one takes a second or two. */
+#define SQLITE_BATCHES   10
+#define SQLITE_MAX_BATCH 12000
 
 #define MAX_DEPENDENTS 16
 
@@ -140,11 +139,13 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC(Purge, purge_clear)
 static unsigned
 choose_batch(const Purge *self, const MskDbDriver *driver)
 {
-    bool is_long = !driver->is_server && self->ids->len > LONG_PURGE;
-
-    return self->is_background ? BACKGROUND_BATCH
-           : is_long           ? MIN(self->ids->len / LONG_BATCHES + 1, MAX_BATCH)
-                               : BATCH;
+    if (self->is_background) {
+        return BACKGROUND_BATCH;
+    }
+    if (driver->is_server) {
+        return BATCH;
+    }
+    return CLAMP(self->ids->len / SQLITE_BATCHES + 1, BATCH, SQLITE_MAX_BATCH);
 }
 
 static int
