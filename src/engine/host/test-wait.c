@@ -50,7 +50,7 @@ typedef struct {
 
 static const Case cases[] = {
     {"a host that is down", NULL, DOWN | OFF, 900, SOON(NONE), NULL},
-    {"instances are left on it", "boot", DOWN | OFF, 900, OPERATOR(BOOT), "cannot be evacuated"},
+    {"instances are left on it", "boot", DOWN | OFF, 900, OPERATOR(BOOT), "are not evacuated"},
     {"and it is being powered on", "boot", DOWN | OFF | TIMED, 900, AT_ITS_TIME(BOOT),
      "powered on"},
     {"a host that is back", "return", RETURNING, 900, SOON(NONE), NULL},
