@@ -107,6 +107,9 @@ class Python(CephChain):
             del twin.options["DEFAULT"][option]
         del twin.options["oslo_messaging_notifications"]
         twin.db_sync()
+        # The chain's timeline reads this column, which release 14 lacks.
+        with self.cloud.mariadb.rows("masakari") as execute:
+            execute("ALTER TABLE notifications ADD COLUMN message TEXT")
         twin.api()
         self.engine = twin.engine()
         self.masakari.rest = twin.rest
