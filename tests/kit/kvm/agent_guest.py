@@ -115,9 +115,15 @@ class AgentGuest:
 
     def run(self, command: str) -> None:
         """Has a shell of the guest run the command, with or without an agent, and waits."""
-        mark = kit_guest.new_uuid()
+        ready, mark = kit_guest.new_uuid(), kit_guest.new_uuid()
         with socket.socket(socket.AF_UNIX) as connection:
+            def is_listening() -> bool:
+                connection.sendall(f"\necho {ready} >/dev/ttyS0\n".encode())
+                return ready in self._serial.read_text()
+
             connection.connect(str(self._shell))
+            # The serial port drops what arrives before a shell has opened it.
+            wait_until(is_listening, 60, f"the shell of {self.name}", 0.5)
             connection.sendall(f"{command}\necho {mark} >/dev/ttyS0\n".encode())
             wait_until(lambda: mark in self._serial.read_text(), 60,
                        f"{self.name} to run {command}")
