@@ -85,7 +85,12 @@ storage_fails(SimServer *server)
         server->storage_failed_on != NULL) {
         return;
     }
-    if (is_being_restarted(server, false)) {
+    bool is_restarted = is_being_restarted(server, false);
+
+    if (server->storage_failed_on != NULL) {
+        return; /* by another event, while this one read the store */
+    }
+    if (is_restarted) {
         sim_exempt(SIM_EXEMPT_OUTAGE_DURING_RESTART);
         server->impaired_life = server->life;
     }
