@@ -34,7 +34,8 @@ class Recommended(HeartbeatChain):
         super()._start_more_services()
         options = self.masakari.options
         options["DEFAULT"]["defaults"] = DEFAULTS
-        options["host_failure"] = {"shared_instance_disks": "true"}
+        # By default, a host that has failed more than three times in a day is not powered on.
+        options["host_failure"] = {"shared_instance_disks": "true", "auto_return_max_failures": 100}
         del options["alerts"]["incidents"]
 
     def wait_ready(self) -> None:
