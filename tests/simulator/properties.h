@@ -77,6 +77,8 @@ char *sim_find_unsettled(SimGrade *ret_grade);
 void sim_count_final_exemptions(void);
 
 void check_views_agree(void);
+/** check_outage: `report` has one outage of the instance, and that has this @result. */
+void check_outage(const char *uuid, const char *result);
 /** sim_count_shown_down: @ret_is_shown: (out) for each server, whether an incident has it as down,
  *  unreachable or undecided. Returns: "instances_down" of the views. */
 unsigned sim_count_shown_down(bool *ret_is_shown);

@@ -143,6 +143,17 @@ check_views_agree(void)
     check_hosts_have_incidents(tiles, incidents);
 }
 
+void
+check_outage(const char *uuid, const char *result)
+{
+    g_autoptr(MskJson) report = read_view(msk_view_outages);
+    g_autoptr(MskJson) outages = flatten(report, "failures", "instances");
+
+    if (count(outages, NULL, "uuid", uuid) != 1 || count(outages, uuid, "result", result) != 1) {
+        sim_fail("the report does not have %s once, with the result '%s'", uuid, result);
+    }
+}
+
 unsigned
 sim_count_shown_down(bool *ret_is_shown)
 {

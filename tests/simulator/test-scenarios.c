@@ -998,6 +998,8 @@ happen(void *data)
         for (; sim_now_us() <= duration(words[3]); sim_sleep(2 * SECOND)) {
             check_views_agree();
         }
+    } else if (strcmp(words[2], "expect-outage") == 0) {
+        check_outage(words[3], words[4]);
     } else if (strcmp(words[2], "expect-reason") == 0) {
         if (g_strcmp0(sim_find_host(words[3])->disabled_reason, words[4]) != 0) {
             sim_fail("%s is not disabled with the reason '%s'", words[3], words[4]);

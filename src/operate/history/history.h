@@ -107,11 +107,10 @@ struct MskHistoryEntry {
     bool is_hidden;     /* it is a part of another entry, or has turned out to be no failure */
 
     /* From the records, while it has not ended. */
-    char *waits_for;      /* (nullable) */
-    const char *advice;   /* (static) (nullable) */
-    MskRemedy remedy;     /* that follows the advice */
-    bool is_urgent;       /* nothing comes back without the advice */
-    bool follows_no_move; /* so only their own records say that instances are still down */
+    char *waits_for;    /* (nullable) */
+    const char *advice; /* (static) (nullable) */
+    MskRemedy remedy;   /* that follows the advice */
+    bool is_urgent;     /* nothing comes back without the advice */
     bool is_cancelled;
     bool is_host_missing;
     bool is_host_isolated;

@@ -63,9 +63,6 @@ note_host_record(MskHistoryBuilder *self, const MskHostRecord *record, GHashTabl
         entry->may_be_planned = record->wish.maintenance &&
                                 !msk_host_state_is_failed(record->state) && entry->events->len == 0;
         entry->is_cancelled = record->wish.is_cancelled;
-        entry->follows_no_move = record->wish.is_cancelled ||
-                                 (record->state == MSK_HOST_EVACUATING &&
-                                  record->attempts.n_failed > 0 && !record->attempts.is_claimed);
     }
 }
 
@@ -177,22 +174,33 @@ is_unconfirmed(const MskOutage *outage, GHashTable *open)
     return outage->state == MSK_OUTAGE_IS_DOWN && !g_hash_table_contains(open, outage);
 }
 
-/* A cancelled evacuation leaves no records, so only the host's list says what is still on it. */
+/* The instances of a failed host have no records until its evacuation has left them behind, so only
+ * the list says which are still down. No event follows if one is deleted or moved by hand after a
+ * dry run or a cancellation. */
 static void
-confirm_cancelled(const MskHistoryBuilder *self, const MskHistoryEntry *entry,
-                  const MskDownList *down, GHashTable *open)
+confirm_stranded(const MskHistoryBuilder *self, const MskHistoryEntry *entry,
+                 const MskDownList *down, GHashTable *open)
 {
-    for (unsigned i = 0; entry->is_cancelled && entry->is_host_missing && i < entry->outages->len;
-         i++) {
+    bool is_cancelled = entry->is_cancelled && entry->is_host_missing;
+    bool is_failed =
+        entry->host_state == MSK_ENTRY_HOST_FAILED && g_hash_table_contains(open, entry);
+
+    if (!is_cancelled && !is_failed) {
+        return;
+    }
+    for (unsigned i = 0; i < entry->outages->len; i++) {
         MskOutage *outage = g_ptr_array_index(entry->outages, i);
 
-        if (is_unconfirmed(outage, open) && msk_down_list_find(down, outage->uuid) != NULL) {
+        if (!is_unconfirmed(outage, open) || msk_down_list_find(down, outage->uuid) == NULL) {
+            continue;
+        }
+        if (is_cancelled) {
             msk_history_set_text(&outage->reason,
                                  g_hash_table_contains(self->leaving, outage->uuid)
                                      ? "its recovery was cancelled, but it is on its way"
                                      : "its recovery was cancelled");
-            g_hash_table_add(open, outage);
         }
+        g_hash_table_add(open, outage);
     }
 }
 
@@ -211,9 +219,6 @@ close_unconfirmed(MskHistoryEntry *entry, const MskDownList *down, GHashTable *o
     entry->lacks_storage = entry->lacks_storage && g_hash_table_contains(open, entry);
     if (step != NULL && entry->host_state != MSK_ENTRY_HOST_FAILED) {
         step->end_us = MAX(last_us, step->start_us);
-    }
-    if (entry->host_state == MSK_ENTRY_HOST_FAILED && !entry->follows_no_move) {
-        return;
     }
     for (unsigned i = 0; i < entry->outages->len; i++) {
         MskOutage *outage = g_ptr_array_index(entry->outages, i);
@@ -309,7 +314,7 @@ msk_history_note_records(MskHistoryBuilder *self, const MskHistory *history, Msk
     for (unsigned i = 0; i < self->entries->len; i++) {
         MskHistoryEntry *entry = g_ptr_array_index(self->entries, i);
 
-        confirm_cancelled(self, entry, history->down, open);
+        confirm_stranded(self, entry, history->down, open);
         close_unconfirmed(entry, history->down, open);
         explain_start_waits(entry, history->down);
     }
