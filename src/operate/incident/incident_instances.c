@@ -67,12 +67,11 @@ is_down_now(const MskIncidentInstance *one)
     return one->state < MSK_AFFECTED_LEFT_DOWN;
 }
 
-/* A crash that nothing is meant to restart is shown by its outage, as left down. @down: (nullable)
- */
+/* @down: (nullable) */
 static void
 add_down(const Builder *self, MskIncidentHost *host, const MskDownInstance *down)
 {
-    if (down == NULL || down->kind == MSK_DOWN_CRASHED ||
+    if (down == NULL ||
         !g_hash_table_add(self->shown_down, (void *) (uintptr_t) down)) { /* a key */
         return;
     }
@@ -81,20 +80,27 @@ add_down(const Builder *self, MskIncidentHost *host, const MskDownInstance *down
         g_hash_table_lookup(self->sources->situation->records, down->host_uuid);
 
     one->state = (MskAffectedState) down->condition;
-    set_text(self, one, down->text);
+    set_text(self, one,
+             down->kind == MSK_DOWN_CRASHED ? msk_failure_text(MSK_FAILURE_CRASH) : down->text);
     if (down->record != NULL && place != NULL && !self->sources->history->overview.of_observer) {
         g_ptr_array_unref(one->steps);
         one->steps = msk_next_steps_of_instance(down->record, place, one->name);
     }
 }
 
+/* A crash that nothing is meant to restart is shown by its outage. That is left down, unless the
+ * failure of its host or of its storage has hit the instance too. */
 static void
 add_stranded(const Builder *self, MskIncidentHost *host)
 {
     const MskDownHost *down = msk_down_list_host(self->sources->history->down, host->uuid);
 
     for (unsigned i = 0; host->is_current && down != NULL && i < down->instances->len; i++) {
-        add_down(self, host, g_ptr_array_index(down->instances, i));
+        const MskDownInstance *one = g_ptr_array_index(down->instances, i);
+
+        if (one->kind != MSK_DOWN_CRASHED) {
+            add_down(self, host, one);
+        }
     }
 }
 
