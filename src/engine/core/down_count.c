@@ -252,6 +252,27 @@ follow_evacuation(const MskHostRecord *host, const GPtrArray *events, GPtrArray 
     }
 }
 
+/* A host that boots during its evacuation has Nova show the waiting instances as stopped. If it
+ * fails again, its new list lacks them, although the recovery goes on to move and start them. */
+static void
+add_open_moves(const GPtrArray *events, GPtrArray *uuids)
+{
+    g_autoptr(GPtrArray) open = g_ptr_array_new_with_free_func(g_free);
+
+    for (unsigned i = 0; i < events->len; i++) {
+        const MskEvent *event = g_ptr_array_index(events, i);
+        const char *uuid = msk_event_get(event, "instance");
+        bool is_named = event->kind == MSK_EVENT_INSTANCE_DOWN;
+
+        if (uuid != NULL && (is_named || ends_move(event) || event->kind == MSK_EVENT_LEFT_OFF)) {
+            set_member(open, uuid, is_named);
+        }
+    }
+    for (unsigned i = 0; i < open->len; i++) {
+        set_member(uuids, g_ptr_array_index(open, i), true);
+    }
+}
+
 /* A dry run names the instances too, and an evacuation goes on if its host is back for a moment. */
 static bool
 are_current(const MskHostRecord *host, const GPtrArray *events)
@@ -309,15 +330,19 @@ read_host(MskDownList *self, MskStore *store, const MskHostOverview *overview,
         return false;
     }
     bool has_begun = has_evacuation_begun(record);
+    bool may_go_on = !has_begun && record->evacuating_at.us != 0 && record->attempts.is_claimed &&
+                     !record->wish.is_cancelled;
 
     if (record->notification_uuid != NULL &&
         (has_begun ? !(has_ended && uuids != NULL && uuids->len == 0)
-                   : uuids == NULL && !msk_host_is_alive(record))) {
+                   : (uuids == NULL || may_go_on) && !msk_host_is_alive(record))) {
         if (msk_store_events_of(store, record->notification_uuid, &events, error) !=
             MSK_STORE_DONE) {
             return false;
         }
-        if (has_begun || are_current(record, events)) {
+        if (may_go_on && uuids != NULL) {
+            add_open_moves(events, uuids);
+        } else if (has_begun || are_current(record, events)) {
             follow_evacuation(record, events, &uuids);
         }
     }
