@@ -279,7 +279,7 @@ plan(MskEvacuation *self)
     if (outcome != MSK_DONE || !has_task(self, MSK_HOST_TASK_PREPARE)) {
         return outcome;
     }
-    outcome = msk_round_plan(self);
+    outcome = msk_round_tell_lost_ends(self) ? msk_round_plan(self) : MSK_STOPPED;
     if (!has_task(self, MSK_HOST_TASK_EVACUATE)) {
         g_array_set_size(self->moves, 0);
         g_ptr_array_set_size(self->rows, (int) n_earlier);

@@ -7,6 +7,7 @@
 #include "engine/move/freezes.h"
 #include "engine/plan/survey.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/event_rows.h"
 
 char *
 msk_round_list(const MskEvacuation *self, MskMoveStatus first, MskMoveStatus last)
@@ -78,6 +79,39 @@ msk_move_tell_end(MskEvacuation *self, const MskMoveRow *row)
                                    row->instance_name, "stays_off", runs ? NULL : "true", "disk",
                                    replaced_disk(self, row->instance_uuid), "running_us", running,
                                    "is_stopped", is_left_stopped ? "true" : NULL));
+}
+
+static gboolean
+is_arrival_of(const void *item, const void *uuid)
+{
+    const MskEvent *event = item;
+
+    return event->kind == MSK_EVENT_MOVE_SUCCEEDED &&
+           g_strcmp0(msk_event_get(event, "instance"), uuid) == 0;
+}
+
+bool
+msk_round_tell_lost_ends(MskEvacuation *self)
+{
+    g_autoptr(GPtrArray) events = NULL;
+
+    for (unsigned i = 0; i < self->rows->len; i++) {
+        MskMoveRow *row = g_ptr_array_index(self->rows, i);
+
+        if (row->status != MSK_MOVE_SUCCEEDED) {
+            continue;
+        }
+        if (events == NULL &&
+            MSK_RECOVERY_STORE(self->recovery, msk_store_events_of,
+                               self->recovery->ref.notification_uuid, &events) != MSK_STORE_DONE) {
+            return false;
+        }
+        if (!g_ptr_array_find_with_equal_func(events, row->instance_uuid, is_arrival_of, NULL)) {
+            row->running_us = row->end_us;
+            msk_move_tell_end(self, row);
+        }
+    }
+    return true;
 }
 
 /* Instances have no record while their host's record stands for them, so their outages are noted

@@ -21,6 +21,11 @@ msk_move_at(const MskEvacuation *self, unsigned i)
 /** msk_move_tell_end: stores the event of a move that has ended. */
 void msk_move_tell_end(MskEvacuation *self, const MskMoveRow *row);
 
+/** msk_round_tell_lost_ends: the event of a move is stored after its row, so an engine that dies in
+ *  between leaves an outage without an end. Call this before the first move of an attempt.
+ *  Returns: false when the recovery was stopped. */
+bool msk_round_tell_lost_ends(MskEvacuation *self);
+
 /** msk_is_waiting_to_run: whether a record on any host says that it is down and should run. */
 bool msk_is_waiting_to_run(MskRecovery *recovery, const MskInstance *instance);
 
