@@ -66,13 +66,28 @@ supply(MskKeeper *self, MskGatePosition need)
 typedef struct {
     const MskKeeper *keeper;
     const MskGateAnswer *answer;
+    const GPtrArray *others; /* (nullable) set if it waits because hosts were lost together */
 } Hold;
+
+/* The others can return before this host does, and nothing else then shows that it was lost with
+ * them. They can also be lost again, and their records then have the later time. */
+static void
+remember_lost_with(MskHostRecord *record, const GPtrArray *others, const MskHostSettings *settings)
+{
+    g_autofree char *lines = msk_list_lost_with(record, others, settings);
+    g_auto(GStrv) names = g_strsplit(lines != NULL ? lines : "", "\n", -1);
+
+    for (unsigned i = g_strv_length(names); i > 0; i--) {
+        msk_add_lost_with(record, names[i - 1]); /* it prepends */
+    }
+}
 
 static bool
 store_hold(MskRecordChange *change, void *data)
 {
     const MskKeeper *keeper = ((const Hold *) data)->keeper;
     const MskGateAnswer *answer = ((const Hold *) data)->answer;
+    const GPtrArray *others = ((const Hold *) data)->others;
     const MskHostSettings *settings = &keeper->evacuation->settings;
     MskHostRecord *record = change->host;
 
@@ -89,10 +104,10 @@ store_hold(MskRecordChange *change, void *data)
     if (keeper->others != NULL) {
         (void) msk_host_apply(change, MSK_INPUT_REPORTED, "its power-off has to wait");
     }
-    /* The others can return and be lost again, and their records then have the later time. */
-    if (answer->gate == MSK_WAIT_NETWORK && record->power.lost_with == NULL) {
-        record->power.lost_with = msk_list_lost_with(record, keeper->others, settings);
-    } else if (answer->gate == MSK_WAIT_STORM) {
+    if (others != NULL) {
+        remember_lost_with(record, others, settings);
+    }
+    if (answer->gate == MSK_WAIT_STORM) {
         (void) msk_host_apply(change, MSK_INPUT_REPORTED,
                               "it has failed together with many others");
         record->evidence.is_in_storm = true;
@@ -120,8 +135,17 @@ note_hold(MskKeeper *self, const MskGateAnswer *answer)
                 elapsed_us(self->noted_at) < MSK_HOLD_NOTE_US)) {
         return true;
     }
+    g_autoptr(GPtrArray) others =
+        answer->gate == MSK_WAIT_NETWORK ? g_ptr_array_ref(self->others) : NULL;
+
+    /* The storm gate comes before the questions, and opens as soon as enough hosts are back. */
+    if (answer->gate == MSK_WAIT_STORM && record->evidence.proof_kind == NULL &&
+        MSK_RECOVERY_RETRY(self->recovery, msk_host_table_list_lost, self->recovery->context->hosts,
+                           &others) != MSK_STORE_DONE) {
+        return false;
+    }
     self->noted_at = now();
-    return msk_recovery_change(self->recovery, store_hold, &(Hold){self, answer}, NULL);
+    return msk_recovery_change(self->recovery, store_hold, &(Hold){self, answer, others}, NULL);
 }
 
 /* A host that is off needs no wait, and one that has power is not shown as down. At the gates that
