@@ -12,12 +12,14 @@
 #define SLACK_US  (90 * SECOND)
 #define NOTICE_US (120 * SECOND)
 
+typedef enum { NO_COMPANION, OFF_UNSEEN, SILENT } Companion;
+
 typedef struct {
     MskRecordTime failure; /* its missing_since */
     MskHostWait wait;
     int64_t due_us;    /* since when the time of that wait has passed; 0: it has not */
     int64_t called_us; /* when this failure first needed an operator; 0: not yet */
-    bool was_lost_with_others;
+    Companion companions[SIM_MAX_HOSTS];
     bool is_overruled; /* by an operator's command */
 } Watched;
 
@@ -31,14 +33,36 @@ sim_can_engines_work(void)
            (trouble.random == NULL || trouble.chance == 0.0);
 }
 
-/* One whose device will say "off" was not lost with the network. */
 static bool
-is_another_lost(const SimHost *host)
+is_known_off(const SimHost *host)
+{
+    return host->off && host->fence == SIM_FENCE_WORKS;
+}
+
+/* One whose device says "off" was not lost with the network, however late it says so. */
+static void
+note_companions(Watched *self, const SimHost *host)
 {
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         const SimHost *other = &cloud.hosts[i];
 
-        if (other != host && (other->off ? other->fence != SIM_FENCE_WORKS : other->monitor_dead)) {
+        if (other == host || self->companions[i] == SILENT) {
+            continue;
+        }
+        if (other->off) {
+            self->companions[i] = is_known_off(other) ? NO_COMPANION : OFF_UNSEEN;
+        } else if (other->monitor_dead) {
+            self->companions[i] = SILENT;
+        }
+    }
+}
+
+static bool
+was_lost_with_others(const Watched *self)
+{
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        if (self->companions[i] == SILENT ||
+            (self->companions[i] == OFF_UNSEEN && !is_known_off(&cloud.hosts[i]))) {
             return true;
         }
     }
@@ -63,9 +87,9 @@ follow(const SimHost *host, const MskHostRecord *record, const MskHostOverview *
                                                                        : sim_now_us();
     self->wait = wait;
     self->called_us = self->called_us == 0 && wait.needs_operator ? sim_now_us() : self->called_us;
-    self->was_lost_with_others =
-        self->was_lost_with_others ||
-        ((wait.kind == MSK_WAIT_STORM || wait.kind == MSK_WAIT_NETWORK) && is_another_lost(host));
+    if (wait.kind == MSK_WAIT_STORM || wait.kind == MSK_WAIT_NETWORK) {
+        note_companions(self, host);
+    }
     self->is_overruled =
         self->is_overruled || record->wish.is_released || record->wish.fence != MSK_FENCE_BY_RULES;
     if (self->due_us != 0 && sim_now_us() - self->due_us > SLACK_US) {
@@ -103,7 +127,7 @@ check_operator_was_called(const SimHost *host)
 {
     const Watched *self = &hosts[host - cloud.hosts];
     g_autoptr(MskHostRecord) record =
-        self->was_lost_with_others ? sim_host_status(host->name) : NULL;
+        was_lost_with_others(self) ? sim_host_status(host->name) : NULL;
 
     if (record == NULL || host->off || sim_has_option("host_failure.storm_window") ||
         record->evidence.missing_since.us != self->failure.us || self->is_overruled ||
