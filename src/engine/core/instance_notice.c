@@ -6,6 +6,9 @@
 /* An instance that fails sooner than this after each restart is in a crash loop. */
 #define CRASH_LOOP_US MSK_SECONDS(60)
 
+#define OUTAGE_AND_SHUTDOWN                                                                        \
+    "its storage has failed, and its host is shutting down; it is started when both are back"
+
 static const struct {
     MskDownState state;
     MskDownNeed need;
@@ -48,6 +51,29 @@ begin_failure(MskInstanceRecord *record, MskWallTime failed_at, MskRecordTime no
     record->restart.phase = MSK_PHASE_STOP;
 }
 
+/* The state of a storage outage outranks that of a shutdown, so the reason has the latter. */
+static bool
+awaits_boot(const MskInstanceRecord *record)
+{
+    return record->state == MSK_DOWN_HOST_STOPPING ||
+           (record->state == MSK_DOWN_STORAGE_FAILED &&
+            g_strcmp0(record->reason, OUTAGE_AND_SHUTDOWN) == 0);
+}
+
+static void
+note_during_outage(MskInstanceRecord *record, MskDownNotice kind)
+{
+    bool has_booted = kind == MSK_NOTICE_HOST_BOOTED || kind == MSK_NOTICE_AUTOSTART_DUE ||
+                      !msk_down_was_lost_with_host(record);
+
+    if (kind == MSK_NOTICE_HOST_STOPPING) {
+        g_free(record->reason);
+        record->reason = g_strdup(OUTAGE_AND_SHUTDOWN);
+    } else if (has_booted && awaits_boot(record)) {
+        g_clear_pointer(&record->reason, g_free);
+    }
+}
+
 /* @is_new_run: it was started since the failure in @record, which then needs nothing any more. */
 static void
 note_failure(MskInstanceRecord *record, MskDownNotice kind, MskWallTime failed_at, bool is_new_run,
@@ -70,9 +96,14 @@ note_failure(MskInstanceRecord *record, MskDownNotice kind, MskWallTime failed_a
     record->need = is_first ? need : MAX(record->need, need);
 
     /* Only its end ends a storage outage, and that does not end a shutdown of the host. */
-    if (record->state == MSK_DOWN_STORAGE_FAILED
-            ? !ends_outage(kind)
-            : record->state == MSK_DOWN_HOST_STOPPING && ends_outage(kind)) {
+    if (record->state == MSK_DOWN_STORAGE_FAILED && !ends_outage(kind)) {
+        note_during_outage(record, kind);
+        return;
+    }
+    if (awaits_boot(record) && msk_down_was_lost_with_host(record) && ends_outage(kind)) {
+        if (record->state != MSK_DOWN_HOST_STOPPING) {
+            msk_instance_record_enter(record, MSK_DOWN_HOST_STOPPING, NULL, now);
+        }
         return;
     }
     /* The attempt that is under way finds out at its end whether it has answered this too. */
@@ -89,7 +120,9 @@ note_failure(MskInstanceRecord *record, MskDownNotice kind, MskWallTime failed_a
         record->notification_uuid = g_strdup(notification_uuid);
         record->attempts.is_claimed = true;
     }
-    msk_instance_record_enter(record, state, NULL, now);
+    bool is_both = state == MSK_DOWN_STORAGE_FAILED && awaits_boot(record);
+
+    msk_instance_record_enter(record, state, is_both ? OUTAGE_AND_SHUTDOWN : NULL, now);
 }
 
 void

@@ -155,6 +155,7 @@ msk_placed_wish(MskWish stored, const MskInstanceRecord *record)
                          record->run.state != MSK_RUN_OUTDATED;
     bool is_not_owners =
         record->state == MSK_DOWN_HOST_STOPPING ||
+        (record->state == MSK_DOWN_STORAGE_FAILED && record->run.state == MSK_RUN_HOST_DOWN) ||
         (record->state != MSK_AT_REST && record->restart.own_stop != MSK_OWN_STOP_NONE);
 
     return has_run_since || is_not_owners ? MSK_WISH_UNKNOWN : stored;
