@@ -79,6 +79,15 @@ is_given_up(const MskInstanceRecord *record, const MskBackendFacts *facts)
            facts->started_at.wall_us <= msk_to_wall(record->since, record->ahead_us).wall_us;
 }
 
+/* The engine has restarted it, and its monitor has reported neither that run nor its end. */
+static bool
+is_restart_unreported(const MskInstanceRecord *record)
+{
+    return record->state == MSK_AT_REST && record->run.state == MSK_RUN_OUTDATED &&
+           record->run.number != 0 && record->run.number == record->failed_run &&
+           !record->is_given_up && msk_is_later(record->started_at, record->reported_at);
+}
+
 MskShouldRun
 msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
 {
@@ -133,10 +142,7 @@ msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
     if (facts->shown == MSK_RUN_RUNNING || was_running || has_new_failure) {
         return (MskShouldRun){MSK_SHOULD_RUN, "it was running"};
     }
-    /* The engine has restarted it, and its monitor has reported neither that run nor its end. */
-    if (end == MSK_RUN_OUTDATED && record->run.number != 0 &&
-        record->run.number == record->failed_run && !record->is_given_up &&
-        msk_is_later(record->started_at, record->reported_at)) {
+    if (end == MSK_RUN_OUTDATED && is_restart_unreported(record)) {
         return undecided;
     }
     return (MskShouldRun){MSK_SHOULD_STAY_OFF, "it was off before"};
@@ -144,7 +150,8 @@ msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
 
 /* On plain KVM hosts the engine stores a stop when it reads libvirt, and libvirt does not say who
  * has asked for it. That stop is void if the monitor has reported another run since, or if the
- * host's shutdown or the engine's own restart has caused it. */
+ * host's shutdown or the engine's own restart has caused it. A monitor that has missed the whole
+ * run would also have missed a shutdown of the host, so then the stop proves nothing either. */
 MskWish
 msk_placed_wish(MskWish stored, const MskInstanceRecord *record)
 {
@@ -157,8 +164,10 @@ msk_placed_wish(MskWish stored, const MskInstanceRecord *record)
         record->state == MSK_DOWN_HOST_STOPPING ||
         (record->state == MSK_DOWN_STORAGE_FAILED && record->run.state == MSK_RUN_HOST_DOWN) ||
         (record->state != MSK_AT_REST && record->restart.own_stop != MSK_OWN_STOP_NONE);
+    bool is_in_doubt = is_restart_unreported(record) || (record->state == MSK_DOWN_UNDECIDED &&
+                                                         record->run.state == MSK_RUN_OUTDATED);
 
-    return has_run_since || is_not_owners ? MSK_WISH_UNKNOWN : stored;
+    return has_run_since || is_not_owners || is_in_doubt ? MSK_WISH_UNKNOWN : stored;
 }
 
 /* Empty facts say that it is off, and that nothing is known of its owner's wish. */

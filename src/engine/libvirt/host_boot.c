@@ -73,7 +73,15 @@ queue_instance(MskHostReading *reading, const MskPlacement *placement, MskBoot b
                            &record)) {
         return false;
     }
-    if (msk_guest_should_run(placement, record, NULL) != MSK_SHOULD_RUN) {
+    MskShould should = msk_guest_should_run(placement, record, NULL);
+
+    /* The stop that libvirt has shown may have been that of the shutdown before this boot. */
+    if (should == MSK_SHOULD_UNDECIDED && record->state == MSK_AT_REST && is_lost &&
+        boot == MSK_BOOT_NEW) {
+        return MSK_READING_STORE(reading, msk_store_note_instance, &reading->job->lease,
+                                 reading->host->uuid, placement->uuid, MSK_NOTICE_UNDECIDED);
+    }
+    if (should != MSK_SHOULD_RUN) {
         return true;
     }
     if (guest == NULL && boot == MSK_BOOT_NEW && !define_again(reading, placement, &is_lost)) {

@@ -99,6 +99,7 @@ msk_keep_off(MskRecordChange *change, G_GNUC_UNUSED void *data)
     }
     msk_instance_record_enter(record, MSK_AT_REST, NULL, change->now);
     record->run.state = MSK_RUN_OUTDATED;
+    record->reported_at = change->now; /* an earlier restart no longer leaves its end in doubt */
     change->is_stopped = true;
     return true;
 }
