@@ -5,10 +5,12 @@
 #include "compute/nova_client.h"
 #include "engine/core/records.h"
 #include "engine/instance/instance_backend.h"
+#include "engine/nova/instance_actions.h"
 #include "engine/nova/nova_state.h"
 #include "engine/plan/instance_rules.h"
 #include "engine/plan/planner.h"
 #include "engine/settings/time_limits.h"
+#include "store/records/host_states.h"
 #include "store/records/instance_records.h"
 #include "store/records/monitors.h"
 #include "store/tables/host_rows.h"
@@ -194,27 +196,124 @@ check_host(const MskJob *job, const MskSender *monitor)
     return is_complete;
 }
 
+static bool
+reports_runs(const MskSender *sender)
+{
+    return sender->check_in->kind == MSK_SENDER_INSTANCE_MONITOR && sender->host_uuid != NULL &&
+           !sender->is_foreign && !sender->is_silent && sender->state == MSK_SENDER_RUNNING;
+}
+
 /* A monitor that is back first gets the time to report what it has found. */
 static bool
-check_returned_monitors(const MskJob *job, int64_t period_us)
+check_returned_monitors(const MskJob *job, const MskSenders *all, int64_t period_us)
 {
-    g_auto(MskSenders) all = {0};
     bool is_complete = true;
 
-    if (msk_store_senders(job->context->store, &all, NULL) != MSK_STORE_DONE) {
-        return false;
-    }
-    for (unsigned i = 0; i < all.senders->len; i++) {
-        const MskSender *one = g_ptr_array_index(all.senders, i);
-        int64_t age_us = msk_age_us(one->unbroken_since, all.now) - MSK_IN_FLIGHT_US;
+    for (unsigned i = 0; i < all->senders->len; i++) {
+        const MskSender *one = g_ptr_array_index(all->senders, i);
+        int64_t age_us = msk_age_us(one->unbroken_since, all->now) - MSK_IN_FLIGHT_US;
 
-        if (one->check_in->kind == MSK_SENDER_INSTANCE_MONITOR && one->host_uuid != NULL &&
-            !one->is_foreign && !one->is_silent && one->state == MSK_SENDER_RUNNING &&
-            age_us >= 0 && age_us < period_us) {
+        if (reports_runs(one) && age_us >= 0 && age_us < period_us) {
             is_complete = check_host(job, one) && is_complete;
         }
     }
     return is_complete;
+}
+
+/* ---- returning hosts --------------------------------------------------------------------- */
+
+/* nova-compute logs a stop without a user when it finds that a QEMU process has ended. */
+static bool
+was_found_off_since(const GPtrArray *actions, int64_t since_us)
+{
+    for (unsigned i = 0; i < actions->len; i++) {
+        const MskServerAction *action = g_ptr_array_index(actions, i);
+
+        if (msk_action_does(action, MSK_ACTION_STOPS | MSK_ACTION_STARTS)) {
+            return !action->by_user && action->start_us > since_us;
+        }
+    }
+    return false;
+}
+
+/* Whether @record has nothing about the run that has begun with the last start. */
+static bool
+has_missed_last_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
+{
+    int64_t known_us = MAX(record->run.changed_at.wall_us, record->failed_at.wall_us);
+
+    return known_us == 0 || msk_is_later(record->started_at, record->reported_at) ||
+           facts->started_at.wall_us > known_us + MSK_SYNCED_SKEW_US;
+}
+
+static bool
+check_stopped_server(const MskJob *job, const MskServer *server, const MskHostRecord *host)
+{
+    const MskRecoveryContext *context = job->context;
+    MskHostSettings settings = msk_records_settings(context, host);
+    int64_t since_us = msk_to_wall(host->evacuating_at, host->ahead_us).wall_us - MSK_CLOCK_SKEW_US;
+    g_autoptr(MskInstanceRecord) record = NULL;
+    MskBackendFacts facts = {0};
+
+    if (server->vm_state != MSK_VM_STOPPED || server->task_state != NULL ||
+        server->updated_us <= since_us ||
+        (!settings.evacuate_all_instances && !msk_server_is_marked(server, settings.ha_key))) {
+        return true;
+    }
+    if (msk_store_instance_record(context->store, host->host->uuid, server->uuid, &record, NULL) !=
+        MSK_STORE_DONE) {
+        return false;
+    }
+    if (record->state != MSK_AT_REST || record->is_given_up ||
+        !context->instance_backend->read_facts(context, record, server, &facts) ||
+        facts.wish != MSK_WISH_RUNNING || !has_missed_last_run(record, &facts)) {
+        return true;
+    }
+    g_autoptr(GPtrArray) actions =
+        msk_compute_list_actions(context->compute, NULL, server->uuid, NULL);
+
+    return actions != NULL &&
+           (!was_found_off_since(actions, since_us) ||
+            note_undecided(job, record, "with no notification, before its host was taken back"));
+}
+
+static bool
+has_monitor_with_runs(const MskSenders *all, const MskHostRecord *host)
+{
+    for (unsigned i = 0; i < all->senders->len; i++) {
+        const MskSender *one = g_ptr_array_index(all->senders, i);
+
+        if (reports_runs(one) && g_str_equal(one->host_uuid, host->host->uuid)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A host is checked for as long as it is returning, so the next job repeats what has failed. */
+static void
+check_returning_hosts(const MskJob *job, const MskSenders *all)
+{
+    const MskRecoveryContext *context = job->context;
+    g_autoptr(GPtrArray) hosts = NULL;
+
+    if (context->settings->observes ||
+        msk_store_host_records(context->store, NULL, &hosts, NULL) != MSK_STORE_DONE) {
+        return;
+    }
+    for (unsigned i = 0; i < hosts->len; i++) {
+        const MskHostRecord *host = g_ptr_array_index(hosts, i);
+        g_autoptr(GPtrArray) servers =
+            host->state == MSK_HOST_RETURNING && !has_monitor_with_runs(all, host)
+                ? msk_compute_list_servers(context->compute, NULL, host->host->name, NULL)
+                : NULL;
+
+        for (unsigned k = 0; servers != NULL && k < servers->len; k++) {
+            if (!check_stopped_server(job, g_ptr_array_index(servers, k), host)) {
+                return;
+            }
+        }
+    }
 }
 
 /* ---- the job ----------------------------------------------------------------------------- */
@@ -229,10 +328,15 @@ run_job(const MskJob *job)
     int64_t period_us = state->ends_us != 0 ? began_us - state->ends_us + MSK_CLOCK_SKEW_US
                                             : job->context->settings->expiry_age_us;
     bool has_migrations = check_migrations(job, period_us);
+    g_auto(MskSenders) all = {0};
 
-    if (check_returned_monitors(job, period_us) && has_migrations) {
+    if (msk_store_senders(job->context->store, &all, NULL) != MSK_STORE_DONE) {
+        return;
+    }
+    if (check_returned_monitors(job, &all, period_us) && has_migrations) {
         state->ends_us = began_us;
     }
+    check_returning_hosts(job, &all);
 }
 
 /* After an engine's start, the monitors first get time to deliver what they have kept. */

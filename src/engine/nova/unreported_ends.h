@@ -9,6 +9,8 @@
  *   monitor reported it. Nova calls the migration completed, shows the instance on the target with
  *   the power state NOSTATE, and never corrects that.
  * - The process has both begun and ended while the monitor of its host was not running.
+ * - nova-compute has found it off on a returning host whose monitor does not check in. A Python API
+ *   refuses every notification of such a host, and an operator may not take it back for days.
  *
  * Source: find_job_type() and post_live_migration_at_destination() in Nova.
  */
