@@ -18,6 +18,7 @@ static const char *const names[SIM_N_EXEMPTIONS] = {
     [SIM_EXEMPT_START_ON_UNREACHABLE_HOST] = "start-on-unreachable-host",
     [SIM_EXEMPT_LATE_REQUEST] = "late-request",
     [SIM_EXEMPT_UNREPORTED_CHANGE] = "unreported-change",
+    [SIM_EXEMPT_UNREAD_DELETION] = "unread-deletion",
     [SIM_EXEMPT_AMBIGUOUS_STOP] = "ambiguous-stop",
     [SIM_EXEMPT_PRESUMED_MIGRATION] = "presumed-migration",
     [SIM_EXEMPT_CRASH_ON_REMOVED_TARGET] = "crash-on-removed-target",

@@ -14,6 +14,7 @@
 
 #define AWAY_US     (3 * SECOND) /* until a host that is off is given up */
 #define LATE_US     (2 * SECOND) /* until a request without an answer has an effect */
+#define UNREAD_US   (2 * SECOND) /* between two readings of a host */
 #define MIGRATE_US  (2 * SECOND)
 #define MIB         UINT64_C(1024) /* of a server, for each of its processors */
 #define HOST_MIB    (64 * MIB)
@@ -34,6 +35,8 @@ static Domain domains[SIM_MAX_SERVERS][SIM_MAX_HOSTS];
 static struct {
     unsigned definition;     /* the number of the newest one */
     const SimHost *moved_to; /* (nullable) by an engine, since it last ran */
+    int64_t deleted_us;
+    bool is_deletion_unread; /* its host has died before the next reading */
 } owners[SIM_MAX_SERVERS];
 static struct {
     unsigned n_restarts; /* of its daemon */
@@ -388,12 +391,26 @@ start(const Request *request, GError **error)
 }
 
 static bool
+is_deletion_unread(const SimServer *server)
+{
+    size_t i = index_of(server);
+    int64_t after_us = server->host->died_us - owners[i].deleted_us;
+
+    owners[i].is_deletion_unread |=
+        server->wish == SIM_WISH_DELETED && after_us >= 0 && after_us <= UNREAD_US;
+    return owners[i].is_deletion_unread;
+}
+
+static bool
 define(const Request *request)
 {
     SimServer *server = request->server;
     Domain *domain = domain_of(server, request->host);
 
-    check_definition(server, request->definition);
+    /* The manual names this limit. A start of that domain is still wrong. */
+    if (!sim_exempt_if(is_deletion_unread(server), SIM_EXEMPT_UNREAD_DELETION)) {
+        check_definition(server, request->definition);
+    }
     if (domain->definition == 0) {
         *domain = (Domain){.vm_state = MSK_VM_STOPPED};
     }
@@ -1063,6 +1080,7 @@ sim_guest_vanish(SimServer *server)
     server->wish = SIM_WISH_DELETED;
     sim_end_processes(server, MSK_STOPPED_DESTROYED);
     owners[index_of(server)].definition++;
+    owners[index_of(server)].deleted_us = sim_now_us();
     *domain_of(server, server->host) = (Domain){0};
     update(server);
 }
