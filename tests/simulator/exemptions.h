@@ -53,6 +53,7 @@ typedef enum {
     /* Limits that apply only to a scenario that names them. */
     SIM_EXEMPT_REPAIR_DURING_HOLD,
     SIM_EXEMPT_FALSE_PROOF,
+    SIM_EXEMPT_MOVE_AFTER_REFUSED_BOOT,
     SIM_N_EXEMPTIONS,
 } SimExemption;
 

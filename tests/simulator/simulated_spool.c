@@ -153,6 +153,11 @@ repeat(void *data)
         (cloud.has_python_api || report->host->holds_us[SIM_HOLD_REMOVED] != 0)) {
         sim_excuse_by_limit(server, SIM_EXEMPT_REFUSED_NOTIFICATION);
     }
+    if (sim_exempt_if_named(says(report, MSK_VM_EVENT_HOST_BOOTED) && cloud.has_python_api &&
+                                server->host != report->host && server->life == report->life,
+                            SIM_EXEMPT_MOVE_AFTER_REFUSED_BOOT)) {
+        sim_excuse_by_limit(server, SIM_EXEMPT_MOVE_AFTER_REFUSED_BOOT);
+    }
 }
 
 static void
