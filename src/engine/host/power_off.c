@@ -229,6 +229,14 @@ was_silent_at_same_time(const MskHostRecord *host, const MskHostRecord *other, i
              msk_age_us(other->power.missed_at, host->power.missed_at) >= 0));
 }
 
+/* If a host was back in between, its loss of power is a new failure, and does not explain why the
+ * two were lost together. */
+static bool
+was_heard_since(const MskHostRecord *other, const MskHostRecord *host)
+{
+    return msk_is_later(other->evidence.alive_at, host->evidence.missing_since);
+}
+
 void
 msk_add_lost_with(MskHostRecord *host, const char *name)
 {
@@ -252,7 +260,9 @@ msk_list_lost_with(const MskHostRecord *host, const GPtrArray *others,
         const MskHostRecord *other = g_ptr_array_index(others, i);
 
         if (is_same_host(other, host) || msk_host_has_lost_power(other)) {
-            g_ptr_array_add(off, other->host->name);
+            if (is_same_host(other, host) || !was_heard_since(other, host)) {
+                g_ptr_array_add(off, other->host->name);
+            }
         } else if (other->power.missed_at.us != 0 &&
                    (ABS(msk_age_us(other->power.missed_at, host->power.missed_at)) <=
                         MSK_SAME_CAUSE_US ||
