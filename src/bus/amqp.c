@@ -207,8 +207,14 @@ log_in(MskAmqp *self, const MskAmqpPeer *peer, GError **error)
                            "login refused for the user, password and virtual host in transport_url",
                            &reply.reply, error);
     }
+    /* A port that expects TLS accepts the connection, and drops it after our first bytes. */
+    const char *what = peer->tls != NULL || reply.library_error == AMQP_STATUS_TIMEOUT
+                           ? "the login failed"
+                           : "the login failed (if the port expects TLS, set ssl = true in "
+                             "[oslo_messaging_rabbit])";
+
     return reply.reply_type == AMQP_RESPONSE_NORMAL ||
-           fail_library(self, "the login failed", reply.library_error, error);
+           fail_library(self, what, reply.library_error, error);
 }
 
 static bool

@@ -573,6 +573,14 @@ def test_tls_and_failover(broker):
         assert "Listening for requests" not in log_of(engine)
 
 
+def test_a_port_that_expects_tls_is_explained(broker):
+    with make_services(broker) as services:
+        services.options["DEFAULT"]["transport_url"] = broker.url(tls=True)
+        engine = services.engine()
+        wait_until(lambda: "set ssl = true in [oslo_messaging_rabbit]" in log_of(engine), LONG,
+                   "the remedy")
+
+
 CERTIFICATE_LOGIN = """
 auth_mechanisms.3 = EXTERNAL
 ssl_cert_login_from = common_name
