@@ -124,7 +124,7 @@ sim_is_seen_working(const SimHost *host)
     int64_t isolated_us = hosts[INDEX(host)].isolated_us;
 
     return ceph.has_heartbeats && isolated_us != 0 && hosts[INDEX(host)].was_watched &&
-           !host->off && host->died_us < isolated_us && !host->has_no_uplink &&
+           !host->off && host->died_us < isolated_us && !host->has_no_uplink && !host->is_blocked &&
            ceph.state == SIM_CEPH_WORKS && ceph.works_since_us <= isolated_us;
 }
 
