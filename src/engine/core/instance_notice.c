@@ -272,7 +272,9 @@ msk_note_from_monitor(MskInstanceRecord *record, const MskInstanceNotice *notice
     bool cannot_answer = is_outage || record->state == MSK_DOWN_HOST_STOPPING ||
                          (record->state != MSK_AT_REST && record->need == MSK_NEED_RESUME);
 
+    /* An undecided instance is off, so working storage neither resumes it nor settles the doubt. */
     if ((kind == MSK_NOTICE_HANGS && cannot_answer) ||
+        (kind == MSK_NOTICE_STORAGE_RESTORED && record->state == MSK_DOWN_UNDECIDED) ||
         (number == record->failed_run && is_repeated(record, notice))) {
         return;
     }

@@ -79,9 +79,8 @@ is_given_up(const MskInstanceRecord *record, const MskBackendFacts *facts)
            facts->started_at.wall_us <= msk_to_wall(record->since, record->ahead_us).wall_us;
 }
 
-/* The engine has restarted it, and its monitor has reported neither that run nor its end. */
-static bool
-is_restart_unreported(const MskInstanceRecord *record)
+bool
+msk_is_restart_unreported(const MskInstanceRecord *record)
 {
     return record->state == MSK_AT_REST && record->run.state == MSK_RUN_OUTDATED &&
            record->run.number != 0 && record->run.number == record->failed_run &&
@@ -142,7 +141,7 @@ msk_should_run(const MskInstanceRecord *record, const MskBackendFacts *facts)
     if (facts->shown == MSK_RUN_RUNNING || was_running || has_new_failure) {
         return (MskShouldRun){MSK_SHOULD_RUN, "it was running"};
     }
-    if (end == MSK_RUN_OUTDATED && is_restart_unreported(record)) {
+    if (end == MSK_RUN_OUTDATED && msk_is_restart_unreported(record)) {
         return undecided;
     }
     return (MskShouldRun){MSK_SHOULD_STAY_OFF, "it was off before"};
@@ -164,8 +163,9 @@ msk_placed_wish(MskWish stored, const MskInstanceRecord *record)
         record->state == MSK_DOWN_HOST_STOPPING ||
         (record->state == MSK_DOWN_STORAGE_FAILED && record->run.state == MSK_RUN_HOST_DOWN) ||
         (record->state != MSK_AT_REST && record->restart.own_stop != MSK_OWN_STOP_NONE);
-    bool is_in_doubt = is_restart_unreported(record) || (record->state == MSK_DOWN_UNDECIDED &&
-                                                         record->run.state == MSK_RUN_OUTDATED);
+    bool is_in_doubt =
+        record->run.state == MSK_RUN_VANISHED || msk_is_restart_unreported(record) ||
+        (record->state == MSK_DOWN_UNDECIDED && record->run.state == MSK_RUN_OUTDATED);
 
     return has_run_since || is_not_owners || is_in_doubt ? MSK_WISH_UNKNOWN : stored;
 }

@@ -35,6 +35,10 @@ MskShouldRun msk_should_run(const MskInstanceRecord *record, const MskBackendFac
 /** msk_was_started_unreported: whether Nova has started the instance after @run, its last one. */
 bool msk_was_started_unreported(const MskRun *run, const MskBackendFacts *facts);
 
+/** msk_is_restart_unreported: whether the engine has restarted it, and its monitor has reported
+ *  neither that run nor its end. */
+bool msk_is_restart_unreported(const MskInstanceRecord *record);
+
 /** msk_placed_wish: on plain KVM hosts. @stored: by the instance's placement. @record: (nullable)
  *  on that host. Returns: UNKNOWN if the record shows that a stop no longer holds. */
 MskWish msk_placed_wish(MskWish stored, const MskInstanceRecord *record);

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "compute/kvm_client.h"
+#include "engine/core/should_run.h"
 #include "engine/libvirt/guest_facts.h"
 #include "engine/libvirt/host_reading.h"
 #include "engine/libvirt/libvirt_survey.h"
@@ -355,7 +356,7 @@ relocate(const MskWorkClaim *claim, MskWorkStep *step, const Known *known, MskCo
         return MSK_ACT_REFUSED;
     }
     /* On its new host it would pass for stopped by its owner. */
-    if (known->placement->wish != MSK_WISH_STOPPED &&
+    if (msk_placed_wish(known->placement->wish, record) != MSK_WISH_STOPPED &&
         msk_guest_should_run(known->placement, record, NULL) != MSK_SHOULD_STAY_OFF) {
         g_set_error_literal(error, MSK_ERROR, MSK_ERROR_CONFLICT,
                             "it has crashed, or is undecided; start it first, or run "

@@ -186,6 +186,19 @@ msk_store_own_domains(MskHostReading *reading)
             msk_correct_run(reading, record, guest->server);
         }
     }
+    /* An instance of which no monitor has said anything on this host has no record yet. */
+    for (unsigned i = 0; i < placements->len; i++) {
+        const MskPlacement *placement = g_ptr_array_index(placements, i);
+        const MskGuest *guest = msk_reading_find(reading, placement->uuid);
+
+        if (guest != NULL && guest->server->vm_state == MSK_VM_STOPPED &&
+            msk_down_find(reading->records, placement->uuid) == NULL) {
+            g_autoptr(MskInstanceRecord) record =
+                msk_instance_record_new(reading->host->uuid, placement->uuid);
+
+            msk_correct_run(reading, record, guest->server);
+        }
+    }
     for (unsigned i = 0; i < reading->guests->len; i++) {
         const MskGuest *guest = g_ptr_array_index(reading->guests, i);
         MskWish wish = MSK_WISH_UNKNOWN;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/libvirt/run_correction.h"
 
+#include "engine/core/should_run.h"
+
 typedef struct {
     const MskInstanceRecord *read;
     MskRunState state;
@@ -21,7 +23,9 @@ static MskRunState
 state_beside_process(const MskInstanceRecord *record, const MskServer *server)
 {
     const MskRun *run = &record->run;
-    bool is_same = run->domain_id != 0 && (unsigned) run->domain_id == server->domain_id;
+    /* After a boot, libvirt gives out the same IDs again. */
+    bool is_same = run->domain_id != 0 && (unsigned) run->domain_id == server->domain_id &&
+                   !msk_is_restart_unreported(record);
 
     /* The process has outlived an `instance stop`, or libvirt has yet to notice its crash. */
     if (is_same && (run->state == MSK_RUN_OUTDATED || run->state == MSK_RUN_CRASHED)) {
@@ -54,18 +58,35 @@ apply(MskRecordChange *change, void *data)
     return true;
 }
 
+/* It was running at the last reading, and a monitor that checks in has reported no run of it here,
+ * as after an evacuation to a host whose monitor is dead. */
+static bool
+has_monitor_missed_run(const MskHostReading *reading, const MskInstanceRecord *record)
+{
+    const MskPlacement *placement = msk_placement_find(reading->known.placements, record->uuid);
+
+    return reading->host->has_checked_in && record->state == MSK_AT_REST &&
+           record->run.number == 0 &&
+           (record->run.state == MSK_RUN_UNKNOWN || record->run.state == MSK_RUN_OUTDATED) &&
+           placement != NULL && placement->wish == MSK_WISH_RUNNING;
+}
+
 void
 msk_correct_run(MskHostReading *reading, MskInstanceRecord *record, const MskServer *server)
 {
     Correction self = {.read = record, .state = record->run.state};
+    bool is_stopped =
+        server->stop_reason == MSK_STOP_ORDERED || server->stop_reason == MSK_STOP_SAVED;
 
     if (server->vm_state == MSK_VM_ACTIVE || server->vm_state == MSK_VM_PAUSED) {
         self.state = state_beside_process(record, server);
         self.ends_give_up = msk_was_given_up_off(record) && !record->is_outage_given_up &&
                             self.state != MSK_RUN_CRASHED;
-    } else if ((server->stop_reason == MSK_STOP_ORDERED || server->stop_reason == MSK_STOP_SAVED) &&
-               self.state != MSK_RUN_UNKNOWN && record->state != MSK_DOWN_HOST_STOPPING &&
-               !reading->host->may_shut_down) {
+    } else if (is_stopped && !reading->host->may_shut_down &&
+               (self.state == MSK_RUN_VANISHED || has_monitor_missed_run(reading, record))) {
+        self.state = MSK_RUN_VANISHED;
+    } else if (is_stopped && self.state != MSK_RUN_UNKNOWN &&
+               record->state != MSK_DOWN_HOST_STOPPING && !reading->host->may_shut_down) {
         /* A host that shuts down stops its instances in the same way. A monitor that numbers the
          * runs says which it was within a second, unless it is dead or cut off. */
         bool awaits_monitor = record->run.number != 0 && self.state <= MSK_RUN_VANISHED;

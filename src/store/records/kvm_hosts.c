@@ -2,6 +2,7 @@
 #include "store/records/kvm_hosts.h"
 
 #include "store/db/store_private.h"
+#include "store/records/check_in.h"
 #include "store/records/host_states.h"
 #include "store/records/record_clock.h"
 #include "store/records/record_rows.h"
@@ -78,6 +79,7 @@ read_row(MskDbStatement *row)
                                   .problem = msk_db_dup(row, 8)};
     self->monitor_at.us = msk_db_int(row, 9);
     self->has_monitor = self->monitor_at.us != 0;
+    self->has_checked_in = msk_db_int(row, 10) != 0;
     return self;
 }
 
@@ -92,9 +94,11 @@ list_work(MskDb *db, void *data, GError **error)
         "SELECT host_uuid, name, uptime, uptime_read_at, outage, read_after, "
         "outage_before_boot, read_after_before_boot, problem, (SELECT COALESCE(s.seen_at, "
         "p.reported_at) FROM masakari_c_storage_reports p LEFT JOIN masakari_c_stamps s ON s.id = "
-        "p.stamp_id WHERE p.host_uuid = r.host_uuid) FROM "
+        "p.stamp_id WHERE p.host_uuid = r.host_uuid), (SELECT COUNT(*) FROM masakari_c_monitors m "
+        "WHERE m.host_uuid = r.host_uuid AND m.kind = ? AND m.is_foreign = 0) FROM "
         "masakari_c_host_readings r ORDER BY name",
-        MSK_DB_NO_ARGS, read_row, free_host, error);
+        MSK_DB_ARGS(MSK_DB_T(msk_sender_kind_name(MSK_SENDER_INSTANCE_MONITOR))), read_row,
+        free_host, error);
     MskRecordClock clock;
 
     if (found->hosts == NULL || !msk_record_clock_read(db, &clock, error)) {

@@ -48,6 +48,7 @@ typedef struct {
     bool may_shut_down;  /* it is suspected or on maintenance, and no monitor would announce that */
     bool is_cut_off;     /* that proof is only Ceph's blocklist, so its instances may still run */
     bool is_no_target;   /* see msk_host_is_no_target() */
+    bool has_checked_in; /* its instance monitor has done so, however long ago */
     bool has_monitor;    /* its instance monitor has posted the health of its storage */
     MskRecordTime monitor_at; /* when it has last done that */
     MskRecordTime blocked_at; /* when it was put on Ceph's blocklist, or 0 */
