@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The README's other commands work on a Debian that has nothing but make and git. Each gets a
+"""The other targets for users work on a Debian that has nothing but make and git. Each gets a
 machine of its own, or the packages of one would hide what another has not declared."""
 import re
 
