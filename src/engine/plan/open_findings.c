@@ -208,18 +208,27 @@ has_uplink_again(Records *self, const MskFinding *finding)
     return true;
 }
 
-/* @uuid: (nullable) NULL for any instance. */
 static bool
-is_none_in_state(Records *self, MskDownState state, const char *uuid)
+read_down(Records *self)
 {
-    if (self->down == NULL &&
-        msk_store_down_list(self->store, NULL, &self->down, &self->error) != MSK_STORE_DONE) {
+    return self->down != NULL ||
+           msk_store_down_list(self->store, NULL, &self->down, &self->error) == MSK_STORE_DONE;
+}
+
+/* An instance that waits again on its next host gets a new finding there. */
+static bool
+is_decided(Records *self, const MskFinding *finding)
+{
+    const MskHostRecord *host = find_host(self, finding);
+
+    if (self->error != NULL || !read_down(self)) {
         return false;
     }
-    for (unsigned i = 0; i < self->down->len; i++) {
+    for (unsigned i = 0; i < self->down->len && host != NULL; i++) {
         const MskInstanceRecord *record = g_ptr_array_index(self->down, i);
 
-        if (record->state == state && (uuid == NULL || g_str_equal(record->uuid, uuid))) {
+        if (record->state == MSK_DOWN_UNDECIDED && g_strcmp0(record->uuid, finding->object) == 0 &&
+            g_str_equal(record->host_uuid, host->host->uuid)) {
             return false;
         }
     }
@@ -227,15 +236,17 @@ is_none_in_state(Records *self, MskDownState state, const char *uuid)
 }
 
 static bool
-is_decided(Records *self, const MskFinding *finding)
-{
-    return is_none_in_state(self, MSK_DOWN_UNDECIDED, finding->object);
-}
-
-static bool
 have_all_their_storage(Records *self, G_GNUC_UNUSED const MskFinding *finding)
 {
-    return is_none_in_state(self, MSK_DOWN_STORAGE_FAILED, NULL);
+    if (!read_down(self)) {
+        return false;
+    }
+    for (unsigned i = 0; i < self->down->len; i++) {
+        if (((const MskInstanceRecord *) self->down->pdata[i])->state == MSK_DOWN_STORAGE_FAILED) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static const struct {

@@ -35,7 +35,7 @@ def test_instances_wait_after_two_frozen_hosts_until_each_is_retried():
         culprit, innocent = nova.boot("cmp1"), nova.boot("cmp1")
         for host in HOSTS[1:]:
             nova.hosts[host].enabled = False
-        site.engine()
+        engine = site.engine()
         for frozen, target in zip(HOSTS, HOSTS[1:]):
             nova.hosts[target].enabled = True
             nova.kill_host(frozen, ago_s=90)
@@ -58,12 +58,26 @@ def test_instances_wait_after_two_frozen_hosts_until_each_is_retried():
         assert "instance give-up" in refusal(site, f"recovery cancel {innocent}")
         assert {one["uuid"] for one in host_of(site, "cmp3")["down"]} == {culprit, innocent}
 
+        # From now on the stored findings stay as they are, as between two rounds of the checks.
+        engine.stop()
+        site.services.options["checks"]["interval"] = 3600
+        site.engine()
         assert "goes on" in done(site.services, f"recovery retry {innocent}")
         wait_until(lambda: nova.servers[innocent].host == "cmp4" and nova.runs(innocent), 60,
                    "the retried instance to run", 0.3)
         wait_for(site, "cmp3", "down")
         assert nova.servers[culprit].host == "cmp3"
-        done(site.services, f"instance give-up {culprit}")
-        wait_until(lambda: not host_of(site, "cmp3")["down"], 60, "no instance to wait", 0.3)
+
+        nova.kill_host("cmp4", ago_s=90)
+        site.finish(site.report("cmp4"))
+        assert "hosts cmp3 and cmp4 have both frozen" in host_of(site, "cmp4")["down"][0]["reason"]
+        found = status(site, "findings").stdout
+        assert f"{culprit} on host cmp3" in found
+        assert f"{innocent} on host cmp3" not in found
+
+        for instance in (culprit, innocent):
+            done(site.services, f"instance give-up {instance}")
+        wait_until(lambda: not any(host_of(site, host)["down"] for host in HOSTS), 60,
+                   "no instance to wait", 0.3)
         assert "needs you" not in status(site, "incidents").stdout
         assert nova.evacuations(culprit) == ["done", "done"]
