@@ -5,6 +5,7 @@ from kit.long_lived.scene import Scene, event
 
 # A host that froze sooner after a fencing would rightly put a BMC without a UUID under suspicion.
 GUEST_BOOT_S = 40
+SUSPICION_S = 600  # evacuation.md, "Guests that freeze their hosts"
 
 
 @event(in_each_mode=True)
@@ -57,3 +58,5 @@ def guest_freezes_its_hosts(scene: Scene) -> None:
     scene.judge.check_views()
     for instance in waiting():
         scene.runbook.answer_call(machine, instance)
+    # If the next event froze one of their new hosts sooner, they would rightly wait again.
+    scene.judge.let_pass(SUSPICION_S)
