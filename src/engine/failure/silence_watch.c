@@ -102,6 +102,7 @@ typedef struct {
     MskHostRecord *record;
     MskHostSettings settings;
     MskLifeCheck check;
+    bool has_checked_in_since; /* since it has missed a heartbeat */
 } Quiet;
 
 static void
@@ -143,12 +144,12 @@ read_quiet(const MskRecoveryContext *context, const MskHostOverview *overview, M
 
     contact->is_shutting_down = contact->is_shutting_down || has_announced_shutdown(overview, host);
     /* While its check-ins go on, only its nova-compute or libvirtd has failed, or RabbitMQ. */
-    bool has_checked_in_since =
+    self->has_checked_in_since =
         life->checked_us - life->silent_since_us - msk_age_us(contact->seen_at, overview->now) >=
         life->interval_us + MSK_SILENCE_POLL_US;
 
     if (!msk_contact_is_on_time(contact) ||
-        (!has_checked_in_since && quiet->len <= MAX_READ_EARLY)) {
+        (!self->has_checked_in_since && quiet->len <= MAX_READ_EARLY)) {
         msk_read_beat(context, self->record, &self->check);
     }
     return MSK_STORE_DONE;
@@ -171,15 +172,20 @@ is_companion(const Quiet *self, const Quiet *other)
                                                             : self->settings.storm_window_us);
 }
 
-/* In a few seconds its storage heartbeat shows whether it is a companion. */
+/* In a few seconds its storage heartbeat, or the check-in that is due, shows whether it is a
+ * companion. */
 static bool
 is_another_undecided(const Quiet *self, const GPtrArray *quiet)
 {
     for (unsigned i = 0; i < quiet->len; i++) {
         const Quiet *other = g_ptr_array_index(quiet, i);
+        const MskHostContact *contact = &other->check.contact;
+        bool is_check_in_due = !other->has_checked_in_since && contact->interval_us != 0 &&
+                               msk_contact_is_on_time(contact) &&
+                               msk_age_us(contact->seen_at, contact->now) >= contact->interval_us;
 
-        if (other != self && other->check.beat.verdict == MSK_BEAT_PENDING &&
-            msk_host_is_alive(other->record)) {
+        if (other != self && msk_host_is_alive(other->record) &&
+            (other->check.beat.verdict == MSK_BEAT_PENDING || is_check_in_due)) {
             return true;
         }
     }
