@@ -188,6 +188,9 @@ class Ceph:
                        "run_dir": self.dir, "crash_dir": self.dir / "log", "admin_socket": '""',
                        "log_file": '""', "osd_pool_default_size": 1,
                        "osd_pool_default_pg_autoscale_mode": "off",
+                       # A placement group whose read lease ends during stalled() can stay laggy
+                       # for ever (Ceph's issue 80404). This lease lasts over half an hour.
+                       "osd_pool_default_read_lease_ratio": 100,
                        "osd_crush_chooseleaf_type": 0},
             "mon": {"mon_data": self.dir / "mon", "keyring": self.dir / "mon" / "keyring",
                     "mon_cluster_log_to_file": "false", "mon_data_avail_crit": 0,
