@@ -2,6 +2,7 @@
 #include "system/systemd_unit.h"
 
 #include <glib.h>
+#include <signal.h>
 #include <stdint.h>
 #include <systemd/sd-bus.h>
 
@@ -140,12 +141,19 @@ static char *
 read_system_state(void)
 {
     g_autofree char *state = NULL; /* as above */
+    sigset_t all;
+    sigset_t before;
+
+    /* A shutdown brings signals, and older releases of sd-bus give up when one interrupts them. */
+    (void) sigfillset(&all);                          /* cannot fail */
+    (void) pthread_sigmask(SIG_BLOCK, &all, &before); /* fails only for a wrong operation */
     sd_bus *bus = open_bus();
     bool has_answered = bus != NULL && sd_bus_get_property_string(
                                            bus, SERVICE, "/org/freedesktop/systemd1",
                                            SERVICE ".Manager", "SystemState", NULL, &state) >= 0;
 
-    (void) sd_bus_close_unref(bus); /* always NULL */
+    (void) sd_bus_close_unref(bus);                     /* always NULL */
+    (void) pthread_sigmask(SIG_SETMASK, &before, NULL); /* as above */
     return has_answered ? g_steal_pointer(&state) : NULL;
 }
 
