@@ -160,9 +160,8 @@ NEIGHBOURS = {"nova_libvirt_images_rbd_pool": "vms",
 
 @pytest.mark.parametrize("variables", [
     {"masakari_cluster_mode": UNSET, "units": RUNS},
-    pytest.param({"masakari_storage_probes": ["rbd:a"], "masakari_storage_heartbeat": True,
-                  "masakari_alerts_incidents": True, "masakari_service_internaluri": "https://vip"},
-                 marks=pytest.mark.full),
+    pytest.param({"masakari_storage_probes": ["rbd:a"], "masakari_alerts_incidents": True,
+                  "masakari_service_internaluri": "https://vip"}, marks=pytest.mark.full),
     pytest.param({"masakari_cluster_mode": "cluster", "masakari_cluster_fencing": "engine",
                   "masakari_evacuate_without_fencing": True}, marks=pytest.mark.full),
 ], ids=["defaults", "no cluster", "the engine fences"])
