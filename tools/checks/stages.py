@@ -311,7 +311,7 @@ def bare_full(stage: Stage) -> None:
 
 def role(stage: Stage) -> None:
     """the Ansible role: its checkers, and one deployment on booted hosts"""
-    stage.pytest(stage.root / "build", [*NOT_FULL, "tests/role"], workers=0)
+    stage.pytest(build_plain(stage), [*NOT_FULL, "tests/role"], workers=0)
 
 
 def role_chain(stage: Stage) -> None:
@@ -321,7 +321,7 @@ def role_chain(stage: Stage) -> None:
 
 def role_full(stage: Stage) -> None:
     """the same, with the cases marked `full`"""
-    stage.pytest(stage.root / "build", ["tests/role"], workers=0)
+    stage.pytest(build_plain(stage), ["tests/role"], workers=0)
 
 
 def role_stable(stage: Stage) -> None:
