@@ -4,7 +4,9 @@ import re
 import runpy
 import subprocess
 
+import jinja2
 import pytest
+import yaml
 
 from kit.host import ROOT, release_version
 from role.osa_cloud import CASE_LIMIT, HERE, ROLES, repository
@@ -37,6 +39,29 @@ def test_ansible_lint_finds_nothing_in_the_playbook_for_kvm_hosts(cloud):
             --project-dir . --exclude os_masakari -- kvm-hosts.yml masakari_kvm
         """], check=False, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def conditions(node):
+    """All conditions in a list of tasks or plays, and in its blocks."""
+    if isinstance(node, list):
+        for item in node:
+            yield from conditions(item)
+    elif isinstance(node, dict):
+        for key, value in node.items():
+            if key in ("when", "changed_when", "failed_when", "until", "that"):
+                yield from value if isinstance(value, list) else [value]
+            else:
+                yield from conditions(value)
+
+
+def test_each_condition_can_be_read_by_an_ansible_core_before_2_19():
+    """It puts a condition into an if statement, where `a if b else c` needs parentheses."""
+    paths = [*ROOT.glob("deploy/os_masakari/*/*.yml"), *ROOT.glob("deploy/masakari_kvm/*/*.yml"),
+             ROOT / "deploy/kvm-hosts.yml"]
+    found = [one for path in paths for one in conditions(yaml.safe_load(path.read_text("utf-8")))]
+    assert found
+    for condition in found:
+        jinja2.Environment().parse(f"{{% if {condition} %}}{{% endif %}}")
 
 
 @pytest.fixture(name="exported", scope="module")

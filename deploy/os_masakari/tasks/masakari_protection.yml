@@ -54,7 +54,7 @@
 - name: Report the protection of the hosts
   ansible.builtin.debug:
     msg: "{{ _masakari_unprotected | default('All hosts are protected.', true) }}"
-  when: not masakari_require_protection | bool if _masakari_unprotected else not _masakari_unfenced
+  when: (not masakari_require_protection | bool if _masakari_unprotected else not _masakari_unfenced)
 
 - name: Fail because a host cannot be fenced, or nobody would be told
   ansible.builtin.fail:
