@@ -24,11 +24,12 @@ PR_SET_PDEATHSIG = 1
 NETWORK = "10.99.0"
 SSH = "/root" + "/.ssh"
 
-# The site's network: a bridge in a namespace of its own.
+# The site's network: a bridge in a namespace of its own. Without a MAC address of its own it takes
+# that of a port, so after a host's boot the others would not reach the BMCs for some seconds.
 SWITCH = """
 set -e
 ip link set lo up
-ip link add site type bridge
+ip link add site address 02:00:00:00:00:fe type bridge
 ip addr add {network}.254/24 dev site
 ip link set site up
 echo ready
