@@ -3,7 +3,8 @@
 from kit.machines.debian import Debian, IMAGES
 from role.osa_cloud import BUILDS
 
-DEBIAN = ["masakari-api", "pacemaker-remote", "python3-masakari-monitors", "python3-systemd"]
+DEBIAN = ["librados2", "masakari-api", "pacemaker-remote", "python3-masakari-monitors",
+          "python3-systemd"]
 
 
 def offer(cloud, *directories):

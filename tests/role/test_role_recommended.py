@@ -5,6 +5,7 @@ import json
 
 import pytest
 
+from role import more_packages
 from role.deployed import FENCE_AGENT, MONITORS, active
 from role.osa_cloud import CASE_LIMIT, USER_RC
 
@@ -56,6 +57,8 @@ def test_a_run_passes_only_when_a_message_has_arrived_and_each_device_works(depl
     assert "interfaces = host0" in deployed.site["compute1"].read(
         "/etc/masakarimonitors/masakarimonitors.conf")
 
+    more_packages.offer(deployed)  # the role installs librados2
+    control.run(["apt-get", "update"], timeout=300)
     # Nothing answers at the address of this Ceph monitor.
     for name in deployed.compute:
         deployed.site[name].write("/etc/ceph/ceph.conf",
