@@ -154,6 +154,19 @@ is_start_dropped(const Step *self)
            !self->context->host_backend->has_placements;
 }
 
+/* Nova records who has stopped an instance. On plain KVM hosts only the engine knows that: the
+ * monitor may report the end late, or as part of a shutdown of the host. */
+static bool
+is_own_stop(const Step *self)
+{
+    MskStepAction action = self->step->action;
+
+    return self->step->state == MSK_STEP_DONE &&
+           (self->claim->work->kind == MSK_WORK_STOP ||
+            ((action == MSK_STEP_SHUT_DOWN || action == MSK_STEP_POWER_OFF) &&
+             self->context->host_backend->has_placements && !self->has_host_failed));
+}
+
 /* @message: (nullable) */
 static void
 end(const Step *self, MskStepState state, const char *message)
@@ -161,10 +174,11 @@ end(const Step *self, MskStepState state, const char *message)
     MskRecordScope scope = {0};
 
     msk_step_set(self->step, state, message);
-    if ((state == MSK_STEP_DONE && self->claim->work->kind == MSK_WORK_STOP) ||
-        is_start_dropped(self)) {
+    if (is_own_stop(self) || is_start_dropped(self)) {
         scope.instance_uuid = self->step->instance_uuid;
-    } else if (state == MSK_STEP_DONE && self->backend->record != NULL) {
+    }
+    if (state == MSK_STEP_DONE && self->claim->work->kind != MSK_WORK_STOP &&
+        self->backend->record != NULL) {
         self->backend->record(self->claim->job, self->step);
     }
     if (state == MSK_STEP_DONE && self->step->is_staged) {
