@@ -40,13 +40,14 @@ endforeach
 # For the stage `asan`. A call that fails while a plan is made leads where memory is easily misused.
 foreach file : ['hosts/power_off', 'instances/start_order', 'operator/making_room',
                 'evacuations/nova_outages']
-  test('early-faults-' + file.replace('/', '-'), scenarios,
+  test('early-faults-' + '-'.join(file.split('/')), scenarios,
     args: ['--tap', '--skip-polls', '-p', '/' + file],
     protocol: 'tap', env: test_env, suite: 'early-faults', timeout: 900)
 endforeach
 
-fault_scenarios = custom_target(output: 'fault_scenarios.txt', capture: true, env: test_env,
-  command: executable('fault_scenarios', 'fault_scenarios.c', dependencies: engine_dep))
+fault_scenarios = custom_target('fault-scenarios', output: 'fault_scenarios.txt', capture: true,
+  command: ['env', test_env,
+            executable('fault_scenarios', 'fault_scenarios.c', dependencies: engine_dep)])
 test('fault-scenarios', scenarios, depends: fault_scenarios,
   args: ['--tap', '--faults=0', '--file=' + fault_scenarios.full_path()],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
