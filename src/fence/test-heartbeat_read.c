@@ -90,7 +90,6 @@ static void
 test_answers(void)
 {
     MskHeartbeatReading all[3];
-    g_autoptr(GError) error = NULL;
 
     g_assert_true(read_with("test $(grep -c '^object=" FSID " vms masakari.beat.a$') = 3 || exit\n"
                             "echo 'heartbeat 2 missing 5 none'\n"
@@ -103,6 +102,13 @@ test_answers(void)
                   all[0].value.counter == 77 && all[0].value.uplink == MSK_UPLINK_DEAD);
     g_assert_true(all[1].result == MSK_HEARTBEAT_FAILED && all[2].result == MSK_HEARTBEAT_MISSING);
     g_assert_cmpstr(all[1].cause, ==, "too slow");
+}
+
+static void
+test_missing_agent(void)
+{
+    MskHeartbeatReading all[3];
+    g_autoptr(GError) error = NULL;
 
     g_assert_false(read_with(NULL, all, &error));
     g_assert_error(error, MSK_ERROR, MSK_ERROR_UNAVAILABLE);
@@ -162,6 +168,7 @@ main(int argc, char **argv)
     g_test_add_func("/heartbeat_read/the-object-is-parsed-strictly", test_object);
     g_test_add_func("/heartbeat_read/names-stay-text", test_names);
     g_test_add_func("/heartbeat_read/a-missing-answer-is-a-failure", test_answers);
+    g_test_add_func("/heartbeat_read/a-missing-agent-is-a-failure", test_missing_agent);
     g_test_add_func("/heartbeat_read/a-reader-is-no-fence-device", test_devices);
     g_test_add_func("/heartbeat_read/mistakes-in-a-reader", test_mistakes);
     return g_test_run();

@@ -33,7 +33,7 @@ SANITIZER_OPTIONS = ["-Doptimization=0", "-Dc_args=-g1"]
 UNOPTIMIZED = ["--buildtype=debug", "-Ddebug=false"]
 # qemu-user does not pass a failed exec on to posix_spawn(), and lacks PR_SET_CHILD_SUBREAPER.
 NOT_EMULATED = ["/child_process/not_started", "/fence_agent/missing",
-                "/child_process/starts_others"]
+                "/child_process/starts_others", "/heartbeat_read/a-missing-agent-is-a-failure"]
 
 
 def build_plain(stage: Stage) -> pathlib.Path:
