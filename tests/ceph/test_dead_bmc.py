@@ -27,6 +27,9 @@ def add_second_level(site):
         '<fencing-topology><fencing-level id="l1" target="cmp3" index="1" devices="power"/>'
         '<fencing-level id="l2" target="cmp3" index="2" devices="ceph"/></fencing-topology>'])
     add_agent(cluster.dir, cluster.switch)
+    use_devices(site, options)
+    wait_for(lambda: site.shown("cmp3")["fence_devices"][0]["state"] == "verified",
+             "the BMC to be verified before it fails")
     use_devices(site, options, broken="yes")
     return options
 
