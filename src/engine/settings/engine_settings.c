@@ -217,9 +217,10 @@ static const MskOption host_options[] = {
      .min = 1,
      .max = 10000,
      .own = true,
-     .help = "How many instances are evacuated at the same time at most, from all failed hosts and "
-             "by all engines together. It has no effect if [DEFAULT] host_failure_recovery_threads "
-             "is set."},
+     .help = "The limit on instances that are evacuated at the same time, from all failed hosts "
+             "and by all engines together. When further hosts fail, it can be exceeded until the "
+             "evacuations that are under way have ended. It has no effect if [DEFAULT] "
+             "host_failure_recovery_threads is set."},
     OWN_SECONDS(
         "forecast_interval", "600",
         "How often an engine that serves metrics computes the forecast for its gauges. With "
