@@ -175,9 +175,16 @@ class Runbook:
             done = self._site.manage(f"host remove {name}", check=False)
             return [done.stderr.strip()] if done.returncode else []
 
+        def is_known_again(machine: ComputeHost) -> bool:
+            shown = self._site.shown(machine)
+            return shown["verified"] and any(device["state"] == "verified"
+                                             for device in shown["fence_devices"])
+
         for machine in machines:
             self._judge.insist("Can the host be moved?", functools.partial(refusal, machine.name))
             self._site.manage(f"host add {machine.name} --segment {segment}")
+        self._judge.wait("a check-in of each moved host, and the check of its fence devices",
+                         lambda: all(map(is_known_again, machines)))
 
     def back_up(self) -> str:
         """upgrade.md, "Back up"."""

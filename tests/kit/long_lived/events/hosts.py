@@ -63,10 +63,6 @@ def whole_segment_loses_power(scene: Scene) -> None:
     scene.site.manage("segment unfollow compute")
     scene.site.manage("segment add rack")
     scene.runbook.move_to_segment(hosts, "rack")
-    scene.judge.wait("the check of their fence devices", lambda: all(
-        "verified" in [device["state"] for device in scene.site.shown(machine)["fence_devices"]]
-        for machine in hosts))
-    scene.judge.let_pass(20)  # until their monitors have checked in for the new records
     scene.judge.after_repair()
     for machine in hosts:
         machine.cut_power()
