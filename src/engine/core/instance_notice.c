@@ -52,8 +52,8 @@ begin_failure(MskInstanceRecord *record, MskWallTime failed_at, MskRecordTime no
 }
 
 /* The state of a storage outage outranks that of a shutdown, so the reason has the latter. */
-static bool
-awaits_boot(const MskInstanceRecord *record)
+bool
+msk_down_awaits_boot(const MskInstanceRecord *record)
 {
     return record->state == MSK_DOWN_HOST_STOPPING ||
            (record->state == MSK_DOWN_STORAGE_FAILED &&
@@ -69,7 +69,7 @@ note_during_outage(MskInstanceRecord *record, MskDownNotice kind)
     if (kind == MSK_NOTICE_HOST_STOPPING) {
         g_free(record->reason);
         record->reason = g_strdup(OUTAGE_AND_SHUTDOWN);
-    } else if (has_booted && awaits_boot(record)) {
+    } else if (has_booted && msk_down_awaits_boot(record)) {
         g_clear_pointer(&record->reason, g_free);
     }
 }
@@ -100,7 +100,7 @@ note_failure(MskInstanceRecord *record, MskDownNotice kind, MskWallTime failed_a
         note_during_outage(record, kind);
         return;
     }
-    if (awaits_boot(record) && msk_down_was_lost_with_host(record) && ends_outage(kind)) {
+    if (msk_down_awaits_boot(record) && msk_down_was_lost_with_host(record) && ends_outage(kind)) {
         if (record->state != MSK_DOWN_HOST_STOPPING) {
             msk_instance_record_enter(record, MSK_DOWN_HOST_STOPPING, NULL, now);
         }
@@ -120,7 +120,7 @@ note_failure(MskInstanceRecord *record, MskDownNotice kind, MskWallTime failed_a
         record->notification_uuid = g_strdup(notification_uuid);
         record->attempts.is_claimed = true;
     }
-    bool is_both = state == MSK_DOWN_STORAGE_FAILED && awaits_boot(record);
+    bool is_both = state == MSK_DOWN_STORAGE_FAILED && msk_down_awaits_boot(record);
 
     msk_instance_record_enter(record, state, is_both ? OUTAGE_AND_SHUTDOWN : NULL, now);
 }

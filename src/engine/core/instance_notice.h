@@ -46,3 +46,6 @@ void msk_note_retry(MskInstanceRecord *record, const MskInstanceNotice *notice, 
 /** msk_note_from_engine: for a failure that the engine has found itself. */
 void msk_note_from_engine(MskInstanceRecord *record, MskDownNotice kind, MskWallTime failed_at,
                           MskRecordTime now);
+
+/** msk_down_awaits_boot: whether its host has begun to shut down, and has not booted since. */
+bool msk_down_awaits_boot(const MskInstanceRecord *record);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "engine/libvirt/run_correction.h"
 
+#include "engine/core/instance_notice.h"
 #include "engine/core/should_run.h"
 
 typedef struct {
@@ -90,10 +91,9 @@ msk_correct_run(MskHostReading *reading, MskInstanceRecord *record, const MskSer
         /* A host that shuts down stops its instances in the same way. A monitor that numbers the
          * runs says which it was within a second, unless it is dead or cut off. */
         bool awaits_monitor = record->run.number != 0 && self.state <= MSK_RUN_VANISHED;
-        /* A boot erases the reason, so this stop is of a later run. The record of a storage outage
-         * does not say whether the host has booted yet, or is still shutting down. */
+        /* A boot erases the reason, so this stop is of a later run. */
         bool is_after_boot = record->run.number == 0 && self.state == MSK_RUN_HOST_DOWN &&
-                             record->state != MSK_DOWN_STORAGE_FAILED &&
+                             !msk_down_awaits_boot(record) &&
                              server->stop_reason == MSK_STOP_ORDERED;
 
         self.state = awaits_monitor  ? MSK_RUN_VANISHED
