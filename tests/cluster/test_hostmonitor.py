@@ -308,6 +308,10 @@ def test_a_remote_node_dies_with_the_member_that_was_connected_to_it():
     """Pacemaker tries to connect to it again and again. Its fence device says that it is off."""
     with HostMonitoring(remotes=["r1"]) as it:
         it.start_monitors()
+        # crm_mon shows r1 online while Pacemaker still connects to it. If it died then, it would
+        # never have joined, and would have startup_grace to boot.
+        for name in it.cluster.names:
+            it.wait_log(name, "host r1: it is up")
         member = next(name for name in it.cluster.names if f'<node name="{name}"'
                       in it.cluster.crm_mon().partition('<resource id="r1"')[2].partition("</")[0])
         it.cluster.crash("r1")
