@@ -53,8 +53,8 @@ def check(args):
             yield f'{name}:1: built without src/base/banned.h: let meson.build pass it to all'
         if '-Werror' not in command:
             yield f'{name}:1: built without -Werror'
-        if '-std=gnu17' not in command:
-            yield f'{name}:1: built without -std=gnu17'
+        if '-std=gnu2x' not in command:
+            yield f'{name}:1: built without -std=gnu2x'
     for name in common.files(args.root, r'^src/.*\.c$'):
         if name not in built:
             yield f'{name}:1: no meson.build builds it: add it there or remove it'
