@@ -12,8 +12,8 @@ shared_module('shared_storage', 'preload/shared_storage.c', name_prefix: '', ove
 # What a guest boots, see kvm/witness.py.
 if host_machine.cpu_family() == 'x86_64'
   foreach name, defines : {'witness': [], 'nova_guest': ['-DNOVA_GUEST'], 'network_guest': ['-DNOVA_GUEST', '-DNETWORK']}
-    custom_target(name, input: 'kvm/witness.S', output: name + '.bin', build_by_default: true, depend_files: 'kvm/responder.S',
-      command: [cc.cmd_array(), '-m32', '-nostdlib', '-static', '-Wl,-Ttext=0x7c00,--oformat=binary,--build-id=none',
-                defines, '@INPUT@', '-o', '@OUTPUT@'])
+    custom_target(name, input: ['kvm/witness.S', 'kvm/witness.ld'], output: name + '.bin', build_by_default: true, depend_files: 'kvm/responder.S',
+      command: [cc.cmd_array(), '-m32', '-nostdlib', '-static', '-Wl,--oformat=binary,--build-id=none',
+                defines, '-T', '@INPUT1@', '@INPUT0@', '-o', '@OUTPUT@'])
   endforeach
 endif
