@@ -107,7 +107,7 @@ class WatchdogCluster(Cluster):
             return typing.cast(Host, super().boot(name, wait))
         host: Host = Host(name, binds=[self.dir, *self._binds]).up()
         self.hosts[name] = host
-        self._plug_in(host)
+        self._plug_in(host, link=0)
         self._add_user(host)
         shutil.copy(self.dir / "corosync.conf", host.path("/etc/corosync/corosync.conf"))
         self._prepare_pacemaker(host)
