@@ -46,6 +46,7 @@ foreach file : ['hosts/power_off', 'instances/start_order', 'operator/making_roo
 endforeach
 
 fault_scenarios = custom_target('fault-scenarios', output: 'fault_scenarios.txt', capture: true,
+  build_by_default: true, # meson 1.7 leaves a test's dependencies out of `all`
   command: ['env', test_env,
             executable('fault_scenarios', 'fault_scenarios.c', dependencies: engine_dep)])
 test('fault-scenarios', scenarios, depends: fault_scenarios,
