@@ -149,8 +149,7 @@ msk_check_maintenance(const MskHostRecord *status, bool is_on, GError **error)
 bool
 msk_has_failed_before_maintenance(const MskHostRecord *status)
 {
-    return (msk_host_state_is_undecided(status->state) ? status->state_if_alive : status->state) !=
-           MSK_HOST_IN_SERVICE;
+    return msk_host_record_state_if_alive(status) != MSK_HOST_IN_SERVICE;
 }
 
 static bool

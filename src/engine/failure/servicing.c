@@ -16,8 +16,7 @@
 static bool
 is_candidate(const MskHostRecord *record)
 {
-    MskHostState state =
-        msk_host_state_is_undecided(record->state) ? record->state_if_alive : record->state;
+    MskHostState state = msk_host_record_state_if_alive(record);
 
     return (state == MSK_HOST_IN_SERVICE || state == MSK_HOST_DEGRADED) &&
            !record->wish.maintenance && !record->has_open_moves && !record->storage.is_cause &&

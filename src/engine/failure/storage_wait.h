@@ -12,3 +12,6 @@ bool msk_storage_store(const MskJob *job, const MskHostRecord *record, MskRecord
 
 /** msk_storage_note_wait: stores MskHostStorage.wait_reason, and logs it if it is new. */
 void msk_storage_note_wait(const MskJob *job, const MskHostRecord *seen, const char *reason);
+
+/** msk_storage_note_refusal: the same for a reason that holds against `host fence` too. */
+void msk_storage_note_refusal(const MskJob *job, const MskHostRecord *seen, const char *reason);

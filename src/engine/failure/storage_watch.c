@@ -218,7 +218,7 @@ may_be_asked_for(const MskRecoveryContext *context, const Finding *self)
 
 /* Returns: (transfer full) (nullable) why the host is not fenced. */
 static char *
-find_reason(const MskRecoveryContext *context, const Finding *self)
+find_reason(const MskRecoveryContext *context, const Finding *self, bool *ret_is_fence_refused)
 {
     if (self->objection != NULL && !may_be_asked_for(context, self)) {
         return g_strdup(self->objection);
@@ -227,10 +227,10 @@ find_reason(const MskRecoveryContext *context, const Finding *self)
     g_autofree char *obstacle = msk_storage_find_obstacle(context, self->record, &has_victim);
 
     if (obstacle != NULL) {
+        *ret_is_fence_refused = true;
         return self->objection == NULL || g_str_has_prefix(obstacle, self->objection)
-                   ? g_strconcat(obstacle, "; " MSK_FENCE_IS_REFUSED " too", NULL)
-                   : g_strconcat(self->objection, "; " MSK_FENCE_IS_REFUSED ", as ", obstacle,
-                                 NULL);
+                   ? g_strconcat(obstacle, "; 'host fence' is refused too", NULL)
+                   : g_strconcat(self->objection, "; 'host fence' is refused, as ", obstacle, NULL);
     }
     if (self->objection != NULL || has_victim || self->record->storage.wish == MSK_LOSS_FENCE) {
         return g_strdup(self->objection);
@@ -244,7 +244,8 @@ judge(const MskJob *job)
 {
     const Finding *self = job->data;
     const MskHostRecord *record = self->record;
-    g_autofree char *reason = find_reason(job->context, self);
+    bool is_fence_refused = false;
+    g_autofree char *reason = find_reason(job->context, self, &is_fence_refused);
 
     if (reason == NULL) {
         if (can_fail(record) &&
@@ -257,7 +258,7 @@ judge(const MskJob *job)
         log_info("Host %s is not fenced after all: %s", record->host->name, reason);
     }
     if (msk_host_lacks_storage(record)) {
-        msk_storage_note_wait(job, record, reason);
+        (is_fence_refused ? msk_storage_note_refusal : msk_storage_note_wait)(job, record, reason);
     }
 }
 

@@ -117,8 +117,7 @@ msk_sign_text(MskSign source)
 static void
 set_missing_since(MskHostRecord *record, MskRecordTime at)
 {
-    MskHostState state =
-        msk_host_state_is_undecided(record->state) ? record->state_if_alive : record->state;
+    MskHostState state = msk_host_record_state_if_alive(record);
 
     record->evidence.missing_since = at;
     if (!record->wish.maintenance && (state == MSK_HOST_IN_SERVICE || state == MSK_HOST_DEGRADED)) {

@@ -443,10 +443,8 @@ msk_storage_objection(const MskStorageFacts *facts)
 bool
 msk_storage_refuses_fence(const MskHostRecord *record)
 {
-    const char *reason = record->storage.wait_reason;
-
-    return msk_host_is_alive(record) && msk_host_lacks_storage(record) && reason != NULL &&
-           strstr(reason, MSK_FENCE_IS_REFUSED) != NULL;
+    return msk_host_is_alive(record) && msk_host_lacks_storage(record) &&
+           record->storage.wait_reason != NULL && record->storage.is_fence_refused;
 }
 
 /* ---- new instances ----------------------------------------------------------------------- */

@@ -22,10 +22,8 @@
 #include "store/records/hosts/host_states.h"
 #include "store/records/monitors/storage_report.h"
 
-/* In storage.wait_reason, if the engine's last check has found that. */
-#define MSK_FENCE_IS_REFUSED "'host fence' is refused"
-
-/** msk_storage_refuses_fence: whether the reason of a living host without its storage says so. */
+/** msk_storage_refuses_fence: whether the engine's last check of a living host without its storage
+ *  has found that `host fence` would be refused. */
 bool msk_storage_refuses_fence(const MskHostRecord *record);
 
 #define MSK_STORAGE_UNIDENTIFIED                                                                   \

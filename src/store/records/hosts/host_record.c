@@ -198,6 +198,12 @@ msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now)
     g_clear_pointer(&storage->wait_reason, g_free);
 }
 
+MskHostState
+msk_host_record_state_if_alive(const MskHostRecord *self)
+{
+    return msk_host_state_is_undecided(self->state) ? self->state_if_alive : self->state;
+}
+
 bool
 msk_host_record_awaits_boot(const MskHostRecord *self)
 {
@@ -237,10 +243,8 @@ msk_host_is_serviced(const MskHostRecord *self)
 static void
 follow_flag(MskHostRecord *self)
 {
-    MskHostState state =
-        msk_host_state_is_undecided(self->state) ? self->state_if_alive : self->state;
-
-    self->host->on_maintenance = self->wish.maintenance || state != MSK_HOST_IN_SERVICE;
+    self->host->on_maintenance =
+        self->wish.maintenance || msk_host_record_state_if_alive(self) != MSK_HOST_IN_SERVICE;
 }
 
 static void

@@ -183,7 +183,8 @@ typedef struct {
     bool is_cause;         /* the host counts as failed because of it, although it lives */
     MskLossWish wish;
     MskClosure closure;
-    char *wait_reason; /* (nullable) why it is not fenced, or not taken off the blocklist */
+    char *wait_reason;     /* (nullable) why it is not fenced, or not taken off the blocklist */
+    bool is_fence_refused; /* that reason holds against `host fence` too; void without a reason */
 
     /* Ceph's blocklist; see engine/failure/blocklist_watch.h. */
     MskRecordTime blocked_at;    /* 0 unless it may have an entry there */
@@ -297,6 +298,9 @@ void msk_host_record_cancel(MskHostRecord *self);
 MskLossWish msk_host_loss_wish(const MskHostRecord *self);
 
 void msk_host_record_end_outage(MskHostRecord *self, MskRecordTime now);
+
+/** msk_host_record_state_if_alive: its state, or the one to which a false alarm would lead. */
+MskHostState msk_host_record_state_if_alive(const MskHostRecord *self);
 
 /** msk_host_record_awaits_boot: whether it was taken back, empty, and has not been heard since. */
 bool msk_host_record_awaits_boot(const MskHostRecord *self);

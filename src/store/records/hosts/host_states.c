@@ -120,6 +120,7 @@ static const MskFieldColumn columns[] = {
     {"loss_wish", MSK_FIELD(Row, record.storage.wish), MSK_WORDS(loss_wish_names)},
     {"closure", MSK_FIELD(Row, record.storage.closure), MSK_WORDS(closure_names)},
     {"storage_wait_reason", MSK_FIELD(Row, record.storage.wait_reason), .fit = MSK_DB_AS_PROSE},
+    {"is_fence_refused", MSK_FIELD(Row, record.storage.is_fence_refused)},
     {"blocked_at", MSK_FIELD(Row, record.storage.blocked_at.us)},
     {"lifting_until", MSK_FIELD(Row, record.storage.lifting_until.us)},
     {"blocked_addresses", MSK_FIELD(Row, record.storage.blocked_addresses), .fit = MSK_DB_AS_PROSE},
