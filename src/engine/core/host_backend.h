@@ -101,7 +101,7 @@ typedef struct MskHostBackend {
 
     /** find_return_obstacle: (nullable) changes nothing.
      *  Returns: (transfer full) (nullable) why restore would not get a living host back. */
-    char *(*find_return_obstacle)(const MskRecoveryContext *context, const char *host);
+    char *(*find_return_obstacle)(const MskRecoveryContext *context, const MskHost *host);
     /** restore: takes the next step that lets a living host take instances again.
      *  @ret_text: (out) (transfer full) (nullable) what was done, or what is missing. */
     MskRestore (*restore)(const MskRestoreRequest *request, char **ret_text);

@@ -76,7 +76,7 @@ static const Case cases[] = {
      "not booted in time"},
     {"it is off again", {OFF, SWITCHES, TEN_MINUTES, SAYS_OFF}, AT(OFF, POWER_ON), "is off"},
 
-    {"it is heard", {BACK}, AT(UP, RETURN), "not in service"},
+    {"it is heard", {BACK}, AT(UP, NOTHING), "not in service"},
     {"a monitor is not", {BACK, LACKS_MONITOR}, AT(UP, NOTHING), "not in service"},
     {"for long", {BACK, LACKS_MONITOR, TEN_MINUTES}, CALLS(UP, RETURN), "not become ready"},
     {"it is ready", {BACK, IS_READY}, AT(READY, RETURN), "ready"},

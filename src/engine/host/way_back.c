@@ -11,9 +11,7 @@
     "off and on again; for that, run"
 #define NO_CYCLE  "The engine does not power it off again by itself."
 #define BOOT_TIME "The engine gives it time to boot, and calls you if it stays missing."
-#define UP        "is up again, but not in service yet."
 #define READY     "is up again, and ready to return to service."
-#define RETURN    "To take it back now, run"
 
 typedef enum {
     IS_NOWHERE,
@@ -28,7 +26,6 @@ typedef enum {
     IS_REBOOTING,
     IS_LATE,
     IS_HUNG,
-    IS_UP,
     IS_UNREADY,
     IS_STUCK_UNREADY,
     IS_READY,
@@ -68,13 +65,13 @@ static const MskWayBack cases[N_CASES] = {
     [IS_HUNG] = {MSK_PLACE_HUNG, .text = "had booted, and has stopped answering again.",
                  .outlook = NO_CYCLE, .advice = CYCLE, .step = MSK_DO_FENCE,
                  .needs_operator = true},
-    [IS_UP] = {MSK_PLACE_UP, .text = UP, .advice = RETURN, .step = MSK_DO_RETURN},
-    [IS_UNREADY] = {MSK_PLACE_UP, .text = UP,
+    [IS_UNREADY] = {MSK_PLACE_UP, .text = "is up again, but not in service yet.",
                     .outlook = "The engine checks its services and its storage until it is ready."},
     [IS_STUCK_UNREADY] = {MSK_PLACE_UP, .text = "is up again, but has not become ready.",
                           .advice = "Repair what it lacks, and then run", .step = MSK_DO_RETURN,
                           .needs_operator = true},
-    [IS_READY] = {MSK_PLACE_READY, .text = READY, .advice = RETURN, .step = MSK_DO_RETURN},
+    [IS_READY] = {MSK_PLACE_READY, .text = READY, .advice = "To take it back now, run",
+                  .step = MSK_DO_RETURN},
     [IS_RETURNED_SOON] = {MSK_PLACE_READY, .text = READY,
                           .outlook = "The engine takes it back into service if it stays up."},
 };
@@ -250,7 +247,7 @@ case_of_living(const MskHostRecord *record, MskRecordTime now)
     }
     switch (record->back.readiness) {
     case MSK_RETURN_UNCHECKED:
-        return IS_UP;
+        return IS_UNREADY;
     case MSK_RETURN_NOT_READY:
         return is_time_up(record->since, now) ? IS_STUCK_UNREADY : IS_UNREADY;
     case MSK_RETURN_BY_OPERATOR:

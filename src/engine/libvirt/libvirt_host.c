@@ -104,29 +104,33 @@ is_domain_kept(MskStore *store, const char *uuid)
 }
 
 /* inventory.c cleans the host up as soon as it answers. */
-static MskRestore
-restore(const MskRestoreRequest *request, char **ret_text)
+static char *
+find_return_obstacle(const MskRecoveryContext *context, const MskHost *host)
 {
     g_auto(MskPlacements) rows = {0};
     g_autoptr(GError) error = NULL;
 
-    if (msk_store_placements_of_host(request->job->context->store, request->status->host->uuid,
-                                     &rows, &error) != MSK_STORE_DONE) {
-        *ret_text = g_strdup(error->message);
-        return MSK_RESTORE_WAITING;
+    if (msk_store_placements_of_host(context->store, host->uuid, &rows, &error) != MSK_STORE_DONE) {
+        return g_strdup(error->message);
     }
     for (unsigned i = 0; i < rows.tombstones->len; i++) {
         const MskTombstone *tombstone = g_ptr_array_index(rows.tombstones, i);
 
         if (tombstone->kind == MSK_TOMBSTONE_EVACUATED &&
-            !is_domain_kept(request->job->context->store, tombstone->uuid)) {
-            *ret_text = g_strdup_printf("masakari-engine has not undefined the moved instance %s "
-                                        "there yet; it has to be running, and to reach the host",
-                                        tombstone->uuid);
-            return MSK_RESTORE_WAITING;
+            !is_domain_kept(context->store, tombstone->uuid)) {
+            return g_strdup_printf("masakari-engine has not undefined the moved instance %s "
+                                   "there yet; it has to be running, and to reach the host",
+                                   tombstone->uuid);
         }
     }
-    return MSK_RESTORE_DONE;
+    return NULL;
+}
+
+static MskRestore
+restore(const MskRestoreRequest *request, char **ret_text)
+{
+    *ret_text = find_return_obstacle(request->job->context, request->status->host);
+    return *ret_text != NULL ? MSK_RESTORE_WAITING : MSK_RESTORE_DONE;
 }
 
 const MskHostBackend msk_libvirt_host_backend = {
@@ -142,6 +146,7 @@ const MskHostBackend msk_libvirt_host_backend = {
     .isolate = isolate,
     .move = msk_libvirt_move,
     .residents = residents,
+    .find_return_obstacle = find_return_obstacle,
     .restore = restore,
     .work = &msk_libvirt_work_backend,
 };

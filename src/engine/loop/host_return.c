@@ -243,7 +243,7 @@ ask_backend(const MskHostWatch *self, bool is_heard)
         (back->obstacle == NULL && (!is_heard || back->readiness >= MSK_RETURN_BY_OPERATOR))) {
         return NULL;
     }
-    return context->host_backend->find_return_obstacle(context, self->record->host->name);
+    return context->host_backend->find_return_obstacle(context, self->record->host);
 }
 
 void

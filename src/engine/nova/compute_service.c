@@ -495,13 +495,15 @@ check_none_rebuilt(const MskRecoveryContext *context, const char *host, GError *
     return servers != NULL;
 }
 
-/* Nova would allow clearing forced_down during evacuations, and then refuses to repeat a lost one.
- */
+/* Whether forced_down can be cleared. Nova would allow that during evacuations, and then refuses to
+ * repeat a lost one. It does not allow it until nova-compute has cleaned up after each evacuation,
+ * which that does only when it starts. */
 static bool
 check_evacuated(const MskRecoveryContext *context, const char *host, GError **error)
 {
     g_autoptr(GPtrArray) migrations =
         msk_compute_list_migrations(context->compute, NULL, host, error);
+    const char *left_behind = NULL;
 
     for (unsigned i = 0; migrations != NULL && i < migrations->len; i++) {
         const MskMigration *migration = g_ptr_array_index(migrations, i);
@@ -514,41 +516,30 @@ check_evacuated(const MskRecoveryContext *context, const char *host, GError **er
                         migration->instance_uuid);
             return false;
         }
-    }
-    return migrations != NULL && (migrations->len == 0 || check_none_rebuilt(context, host, error));
-}
-
-/* Nova refuses to clear forced_down until nova-compute has cleaned up after each evacuation, which
- * it does only when it starts. */
-static bool
-check_cleaned_up(const MskRecoveryContext *context, const char *host, GError **error)
-{
-    g_autoptr(GPtrArray) migrations =
-        msk_compute_list_migrations(context->compute, NULL, host, error);
-
-    for (unsigned i = 0; migrations != NULL && i < migrations->len; i++) {
-        const MskMigration *migration = g_ptr_array_index(migrations, i);
-
-        if (g_strcmp0(migration->status, "done") == 0) {
-            g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
-                        "it has not cleaned up after the evacuation of instance %s; restart "
-                        "nova-compute on it",
-                        migration->instance_uuid);
-            return false;
+        if (left_behind == NULL && g_strcmp0(migration->status, "done") == 0) {
+            left_behind = migration->instance_uuid;
         }
     }
-    return migrations != NULL;
+    if (migrations == NULL || (migrations->len > 0 && !check_none_rebuilt(context, host, error))) {
+        return false;
+    }
+    if (left_behind != NULL) {
+        g_set_error(error, MSK_ERROR, MSK_ERROR_CONFLICT,
+                    "it has not cleaned up after the evacuation of instance %s; restart "
+                    "nova-compute on it",
+                    left_behind);
+    }
+    return left_behind == NULL;
 }
 
 char *
-msk_nova_find_return_obstacle(const MskRecoveryContext *context, const char *host)
+msk_nova_find_return_obstacle(const MskRecoveryContext *context, const MskHost *host)
 {
     g_autoptr(GError) error = NULL;
     g_autoptr(MskComputeService) service =
-        msk_compute_get_service(context->compute, NULL, host, MSK_NOVA_COMPUTE, &error);
+        msk_compute_get_service(context->compute, NULL, host->name, MSK_NOVA_COMPUTE, &error);
     bool is_free =
-        service != NULL && (!service->forced_down || (check_evacuated(context, host, &error) &&
-                                                      check_cleaned_up(context, host, &error)));
+        service != NULL && (!service->forced_down || check_evacuated(context, host->name, &error));
 
     return is_free ? NULL : g_strdup(error->message);
 }

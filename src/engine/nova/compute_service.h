@@ -10,7 +10,7 @@
 MskOutcome msk_nova_isolate(MskEvacuation *evacuation, GError **error);
 MskOutcome msk_nova_set_reserved_in_use(MskEvacuation *evacuation, const char *host, bool in_use,
                                         GError **error);
-char *msk_nova_find_return_obstacle(const MskRecoveryContext *context, const char *host);
+char *msk_nova_find_return_obstacle(const MskRecoveryContext *context, const MskHost *host);
 MskRestore msk_nova_restore(const MskRestoreRequest *request, char **ret_text);
 bool msk_nova_is_open(const MskRecoveryContext *context, const char *host);
 [[nodiscard]] bool msk_nova_close_for_fault(const MskJob *job, const MskHostRecord *host,
