@@ -504,10 +504,6 @@ add_advice(MskHostWait *wait, const MskHostRecord *record)
     if (wait->remedy == MSK_DO_RELEASE && record->power.victim != NULL) {
         wait->advice = types[MSK_WAIT_DEVICE].advice;
     }
-    wait->need = wait->prevention != MSK_DO_NOTHING            ? "power-off"
-                 : !msk_host_state_is_undecided(record->state) ? msk_host_state_name(record->state)
-                 : row->need != NULL                           ? row->need
-                                                               : "proof";
 }
 
 MskHostWait
@@ -538,6 +534,29 @@ msk_host_wait(const MskHostRecord *record, MskRecordTime now)
     wait.needs_operator |= kind == MSK_WAIT_STARTUP && is_boot_overdue(record, now);
     add_advice(&wait, record);
     return wait;
+}
+
+const char *
+msk_host_need(const MskHostRecord *record, bool is_shut_down, MskRecordTime now)
+{
+    MskWayBack way = msk_way_back(record, now);
+    MskHostWait wait = msk_host_wait(record, now);
+
+    if (way.needs_operator) {
+        return msk_place_name(way.place);
+    }
+    if (wait.prevention != MSK_DO_NOTHING) {
+        return "power-off";
+    }
+    if (msk_host_is_isolated(record)) { /* also behind another gate, such as a pause */
+        return types[MSK_WAIT_ISOLATED].need;
+    }
+    if (msk_host_state_is_undecided(record->state)) {
+        return wait.row->need != NULL ? wait.row->need : "proof";
+    }
+    return record->wish.maintenance && (is_shut_down || !msk_host_is_alive(record))
+               ? types[MSK_WAIT_STARTUP].need
+               : msk_host_state_name(record->state);
 }
 
 char *

@@ -109,12 +109,16 @@ typedef struct {
     const MskWaitType *row;
     const char *advice; /* (static) (nullable) NULL while a routine wait goes well */
     MskRemedyKind remedy;
-    const char *need; /* (static) a word that stays the same through all attempts that fail alike */
 } MskHostWait;
 
 /** msk_host_wait: Returns: MSK_WAIT_NONE unless the host has failed, and is not down yet or keeps
  * instances. */
 MskHostWait msk_host_wait(const MskHostRecord *record, MskRecordTime now);
+
+/** msk_host_need: @is_shut_down: it has announced its shutdown, and has not booted since.
+ *  Returns: (static) what an operator is called for, as a word that stays the same through all
+ *  attempts that fail alike. */
+const char *msk_host_need(const MskHostRecord *record, bool is_shut_down, MskRecordTime now);
 
 /** msk_wait_describe: Returns: (transfer full) (nullable) what follows "waits for". */
 char *msk_wait_describe(const MskHostWait *wait, const MskHostRecord *record);

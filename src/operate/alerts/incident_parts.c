@@ -149,31 +149,12 @@ keep_last(GArray *parts, GHashTable *indexes, MskIncidentPart part)
 
 /* ---- the needs --------------------------------------------------------------------------- */
 
-/* Returns: (static) the same through all attempts that fail alike. */
-static const char *
-need_of_host(const MskIncidentHost *host, MskRecordTime now)
-{
-    const MskHostRecord *record = host->record;
-
-    if (host->way.needs_operator) {
-        return msk_place_name(host->way.place);
-    }
-    /* No wait says that a host is isolated during a pause, or off on maintenance. */
-    if (host->is_isolated && host->prevention == NULL) {
-        return msk_wait_type(MSK_WAIT_ISOLATED)->need;
-    }
-    if (record->wish.maintenance && !msk_host_state_is_undecided(record->state) &&
-        (host->is_shut_down || !msk_host_is_alive(record))) {
-        return msk_wait_type(MSK_WAIT_STARTUP)->need;
-    }
-    return msk_host_wait(record, now).need;
-}
-
 static void
 add_needs(json_t *needs, const MskIncidentHost *host, MskRecordTime now)
 {
-    g_autofree char *key = g_strconcat(
-        host->uuid, " ", host->is_current ? need_of_host(host, now) : "instances", NULL);
+    const char *need =
+        host->is_current ? msk_host_need(host->record, host->is_shut_down, now) : "instances";
+    g_autofree char *key = g_strconcat(host->uuid, " ", need, NULL);
     g_autofree char *hold = g_strconcat(host->uuid, " hold", NULL);
 
     msk_json_put(needs, key,
