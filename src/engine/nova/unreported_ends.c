@@ -145,8 +145,18 @@ is_recent(const MskRecoveryContext *context, int64_t time_us)
     return g_get_real_time() - time_us < context->settings->expiry_age_us;
 }
 
+/* It would then have reported a later run too. */
 static bool
-check_server(const MskJob *job, const MskServer *server, const char *host_uuid)
+has_seen_end(const MskSender *monitor, const MskInstanceRecord *record)
+{
+    MskWallTime back_at = msk_to_wall(monitor->unbroken_since, record->ahead_us);
+
+    return record->run.state == MSK_RUN_STOPPED &&
+           record->run.changed_at.wall_us > back_at.wall_us + MSK_CLOCK_SKEW_US;
+}
+
+static bool
+check_server(const MskJob *job, const MskServer *server, const MskSender *monitor)
 {
     const MskRecoveryContext *context = job->context;
     g_autoptr(MskInstanceRecord) record = NULL;
@@ -161,12 +171,13 @@ check_server(const MskJob *job, const MskServer *server, const char *host_uuid)
         !msk_is_restarted(context->settings, server)) {
         return true;
     }
-    if (msk_store_instance_record(context->store, host_uuid, server->uuid, &record, NULL) !=
-        MSK_STORE_DONE) {
+    if (msk_store_instance_record(context->store, monitor->host_uuid, server->uuid, &record,
+                                  NULL) != MSK_STORE_DONE) {
         return false;
     }
     /* Facts that Nova's policy hides would keep the check open for ever. */
     if (record->state != MSK_AT_REST || record->run.state == MSK_RUN_RUNNING ||
+        has_seen_end(monitor, record) ||
         !context->instance_backend->read_facts(context, record, server, &facts) ||
         facts.wish != MSK_WISH_RUNNING || !is_recent(context, facts.started_at.wall_us) ||
         (record->run.state != MSK_RUN_OUTDATED &&
@@ -190,8 +201,7 @@ check_host(const MskJob *job, const MskSender *monitor)
     bool is_complete = servers != NULL;
 
     for (unsigned i = 0; servers != NULL && i < servers->len; i++) {
-        is_complete =
-            check_server(job, g_ptr_array_index(servers, i), monitor->host_uuid) && is_complete;
+        is_complete = check_server(job, g_ptr_array_index(servers, i), monitor) && is_complete;
     }
     return is_complete;
 }
