@@ -397,9 +397,32 @@ was_moved_away(const void *item, const void *uuid)
     return origin->place != NULL && g_str_equal(origin->instance_uuid, uuid);
 }
 
-/* An evacuated host that boots reports the instances that it had. Each has a record until the
- * engine has looked it up, a moment later. The old copies on a host that the blocklist has fenced
- * are also reported as lacking their storage. */
+static gboolean
+was_started_elsewhere(const void *item, const void *uuid)
+{
+    return was_moved_away(item, uuid) && !((const MskOrigin *) item)->is_off;
+}
+
+/* An evacuated host that boots reports the instances that it had, and sends what its spool has
+ * kept. Each has a record until the engine has looked it up, a moment later. The old copies on a
+ * host that the blocklist has fenced are also reported as lacking their storage. */
+static bool
+may_be_echo(const MskInstanceRecord *record, MskRecordTime now)
+{
+    if (record->state == MSK_DOWN_STORAGE_FAILED) {
+        return !record->has_left;
+    }
+    return (record->state == MSK_DOWN_WAITING || record->state == MSK_DOWN_RECOVERING) &&
+           record->attempts.n_failed == 0 && msk_age_us(record->since, now) <= ECHO_US;
+}
+
+/* A restart that hangs on a dying host outlasts the evacuation, and ends with its next attempt. */
+static bool
+may_be_overtaken(const MskInstanceRecord *record, const MskHostRecord *host)
+{
+    return msk_down_has_crashed(record) && msk_is_later(host->evacuating_at, record->reported_at);
+}
+
 static bool
 remove_echoes(MskDownList *self, MskStore *store, const MskHostRecord *host, MskRecordTime now,
               GError **error)
@@ -408,19 +431,18 @@ remove_echoes(MskDownList *self, MskStore *store, const MskHostRecord *host, Msk
 
     for (unsigned i = self->records->len; i > 0; i--) {
         const MskInstanceRecord *record = g_ptr_array_index(self->records, i - 1);
-        bool may_be_echo =
-            record->state == MSK_DOWN_STORAGE_FAILED ||
-            (record->state == MSK_DOWN_WAITING && msk_down_was_lost_with_host(record) &&
-             msk_age_us(record->since, now) <= ECHO_US);
+        GEqualFunc proves_echo = may_be_echo(record, now)         ? was_moved_away
+                                 : may_be_overtaken(record, host) ? was_started_elsewhere
+                                                                  : NULL;
 
-        if (!may_be_echo || record->has_left || !g_str_equal(record->host_uuid, host->host->uuid)) {
+        if (proves_echo == NULL || !g_str_equal(record->host_uuid, host->host->uuid)) {
             continue;
         }
         if (origins == NULL &&
             msk_store_origins(store, host->host->uuid, &origins, error) != MSK_STORE_DONE) {
             return false;
         }
-        if (g_ptr_array_find_with_equal_func(origins, record->uuid, was_moved_away, NULL)) {
+        if (g_ptr_array_find_with_equal_func(origins, record->uuid, proves_echo, NULL)) {
             g_hash_table_add(self->echoes, g_strdup(record->uuid));
             g_ptr_array_remove_index(self->records, i - 1);
         }
@@ -458,8 +480,10 @@ msk_down_list_read(MskDownList *self, MskStore *store, const MskHostOverview *ov
     self->records = records;
     for (unsigned i = 0; i < overview->troubled->len; i++) {
         const MskHostRecord *host = g_ptr_array_index(overview->troubled, i);
+        /* A late report of its failure can follow its boot. */
+        MskHostState state = msk_host_record_state_if_alive(host);
 
-        if ((host->state == MSK_HOST_DOWN || host->state == MSK_HOST_RETURNING) &&
+        if ((state == MSK_HOST_DOWN || state == MSK_HOST_RETURNING) &&
             !remove_echoes(self, store, host, overview->now, error)) {
             return false;
         }

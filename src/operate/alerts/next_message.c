@@ -352,8 +352,8 @@ choose_while_open(const MskIncidentMemory *memory, const MskIncidentFacts *facts
                                     : MSK_INCIDENT_UPDATED;
 }
 
-/* A series of crashes ends after each restart. So only its first end is announced at once, and an
- * instance that is left down does not wait for its last. */
+/* A series of crashes ends after each restart. So only its first end is announced at once. An
+ * instance that is left down does not wait for its last, and neither does a failed host. */
 static bool
 is_end_due(const MskIncidentMemory *memory, const MskIncidentFacts *facts, int64_t now_s)
 {
@@ -367,7 +367,8 @@ is_end_due(const MskIncidentMemory *memory, const MskIncidentFacts *facts, int64
     }
     return (memory->last != MSK_INCIDENT_ENDED || facts->end_s > memory->end_s) &&
            (has_passed(facts->end_s, memory->end_s == 0 ? gather_s(facts) : QUIET_S, now_s) ||
-            is_instance_due(memory, now_s));
+            is_instance_due(memory, now_s) ||
+            (is_host_due(memory, now_s) && !is_gathering(memory, facts, now_s)));
 }
 
 static bool

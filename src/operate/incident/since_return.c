@@ -56,22 +56,15 @@ weight_of(const MskRecentRun *one, const MskHistory *history)
                                                                                              : 0;
 }
 
-static const char *
-place_of_return(const MskOutage *last)
-{
-    return last->target != NULL ? last->target : last->entry->host;
-}
-
-/* A host's clock can be behind by more than the instance has run there, so on the host of its
- * return the time of the check-in counts as well. */
+/* A host's clock can be behind by more than the instance has run there, so the time of the check-in
+ * counts as well. */
 static bool
 is_since_outage(const MskRecentRun *one, const MskOutage *last)
 {
     if (one->run.state == MSK_RUN_RUNNING) {
         return one->run.changed_at.wall_us > last->start_us;
     }
-    return one->run.changed_at.wall_us > last->end_us ||
-           (one->ended_at.us > last->end_us && g_str_equal(one->host, place_of_return(last)));
+    return one->run.changed_at.wall_us > last->end_us || one->ended_at.us > last->end_us;
 }
 
 /* @runs: (element-type MskRecentRun)
@@ -98,7 +91,9 @@ choose_runs(const GPtrArray *runs, GHashTable *outages, const MskHistory *histor
 static const char *
 place_now(const MskOutage *last, const MskRecentRun *run)
 {
-    return run != NULL ? g_intern_string(run->host) : place_of_return(last);
+    return run != NULL            ? g_intern_string(run->host)
+           : last->target != NULL ? last->target
+                                  : last->entry->host;
 }
 
 /* Of an instance that came back from @last. @run: (nullable) */
