@@ -106,10 +106,31 @@ find_stale(const MskJob *job, const MskHostRecord *record, bool *ret_has_old_gue
     return find_open_moves(record);
 }
 
+/* The blocklist has spared the instances with disks outside Ceph, and no restart will end their
+ * outages. Returns: (transfer full) (nullable) the uuids of all that run, between blanks. */
+static char *
+list_running(const MskJob *job, const MskHostRecord *record)
+{
+    g_autoptr(MskStorageReport) report = NULL;
+    GString *uuids = g_string_new(NULL);
+
+    /* Without a report, those outages end with the host's return to service. */
+    (void) msk_store_storage_report(job->context->store, record->host->uuid, &report, NULL);
+    for (unsigned i = 0; report != NULL && i < report->users->len; i++) {
+        const MskStorageUser *user = &g_array_index(report->users, MskStorageUser, i);
+
+        if (user->runs) {
+            g_string_append_printf(uuids, "%s%s", uuids->len > 0 ? " " : "", user->uuid);
+        }
+    }
+    return g_string_free(uuids, uuids->len == 0);
+}
+
 typedef struct {
     const MskHostRecord *seen;
     int64_t timeout_us;
-    bool is_clean; /* no stale QEMU process is left */
+    bool is_clean;       /* no stale QEMU process is left */
+    const char *running; /* (nullable) see list_running() */
 } Lifting;
 
 /* A request that fails may still be on its way to Ceph, so only a success ends that time early. */
@@ -144,7 +165,9 @@ store_end(MskRecordChange *change, void *data)
     g_clear_pointer(&storage->blocked_addresses, g_free);
     g_clear_pointer(&storage->cut_off, g_free);
     g_clear_pointer(&storage->wait_reason, g_free);
-    msk_record_change_add_event(change, MSK_EVENT_HOST_UNBLOCKED, NULL);
+    msk_record_change_add_event(change, MSK_EVENT_HOST_UNBLOCKED,
+                                self->running != NULL ? MSK_DETAILS("running", self->running)
+                                                      : NULL);
     return true;
 }
 
@@ -210,7 +233,9 @@ lift(const MskJob *job)
     g_autofree char *stale =
         record->storage.cut_off != NULL ? find_stale(job, record, &has_old_guests) : NULL;
     g_autofree char *said = NULL;
-    Lifting lifting = {.seen = record, .is_clean = stale == NULL};
+    g_autofree char *running =
+        record->storage.cut_off != NULL && stale == NULL ? list_running(job, record) : NULL;
+    Lifting lifting = {.seen = record, .is_clean = stale == NULL, .running = running};
 
     /* The way out for a device that has never worked. No evacuation has relied on this entry. */
     if (device == NULL && error == NULL && record->storage.cut_off == NULL) {

@@ -171,6 +171,25 @@ msk_history_still_waits(const MskHistoryBuilder *self, const MskOutage *before,
            failure->at_us <= msk_history_waited_until(self, before);
 }
 
+/* An instance is listed, or its host's boot is reported, long after the host was missed. It has
+ * failed then, unless it has run since. @before: (nullable) its last outage. */
+static int64_t
+find_start(const MskHistoryEntry *entry, const MskOutage *before, const MskHistoryFailure *failure)
+{
+    if (entry->host_state == MSK_ENTRY_HOST_FINE) {
+        return failure->at_us;
+    }
+    if (before == NULL || before->end_us < entry->start_us) {
+        return MIN(entry->start_us, failure->at_us);
+    }
+    /* A host can die after it has started the instance, and before its next sign of life. */
+    bool has_just_run =
+        failure->failure == MSK_FAILURE_HOST && before->state == MSK_OUTAGE_IS_BACK &&
+        g_str_equal(before->target != NULL ? before->target : before->entry->host, entry->host);
+
+    return has_just_run ? before->end_us : failure->at_us;
+}
+
 MskOutage *
 msk_history_begin_outage(MskHistoryBuilder *self, const char *uuid,
                          const MskHistoryFailure *failure)
@@ -183,10 +202,7 @@ msk_history_begin_outage(MskHistoryBuilder *self, const char *uuid,
         return before;
     }
     MskHistoryEntry *entry = msk_history_entry_for(self, failure);
-    /* A boot is reported when the host is back. If it was missed before, it failed then. */
-    bool was_missed = entry->host_state != MSK_ENTRY_HOST_FINE &&
-                      (before == NULL || before->end_us < entry->start_us);
-    int64_t start_us = was_missed ? MIN(entry->start_us, failure->at_us) : failure->at_us;
+    int64_t start_us = find_start(entry, before, failure);
     MskOutage *outage = msk_history_add_outage(entry, uuid, MAX(start_us, entry->worked_until_us));
 
     outage->predecessor = before != NULL && before->is_repeat ? before->predecessor : before;

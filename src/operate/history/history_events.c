@@ -214,6 +214,16 @@ note_unnamed_move(MskHistoryBuilder *self, MskOutage *outage, const MskEvent *mo
         &(MskHistoryFailure){MSK_FAILURE_HOST, entry->host_uuid, entry->host, entry->start_us});
 }
 
+/* A restart on its host ends as soon as Nova has the instance elsewhere, which is a moment before
+ * the evacuation does. @outage: (nullable) */
+static bool
+was_dropped_for_move(const MskHistoryBuilder *self, const MskOutage *outage, const MskEvent *move)
+{
+    return outage != NULL && outage->state == MSK_OUTAGE_IS_DROPPED && !outage->is_repeat &&
+           !outage->was_stopped && msk_event_get(move, "stays_off") == NULL &&
+           outage->entry == g_hash_table_lookup(self->host_entries, move->host_uuid);
+}
+
 /* The failure keeps its end. It would otherwise draw all later ones into its incident. */
 void
 msk_history_end_left_down(MskOutage *outage, MskOutageState state, int64_t at_us,
@@ -252,7 +262,9 @@ note_instance_event(MskHistoryBuilder *self, const MskEvent *event, const char *
         (outage == NULL && msk_event_get(event, "failure") != NULL)) {
         outage = note_down(self, event, uuid);
     }
-    if (event->kind == MSK_EVENT_MOVE_SUCCEEDED) {
+    if (event->kind == MSK_EVENT_MOVE_SUCCEEDED && was_dropped_for_move(self, outage, event)) {
+        msk_history_resume_outage(outage);
+    } else if (event->kind == MSK_EVENT_MOVE_SUCCEEDED) {
         outage = note_unnamed_move(self, outage, event, uuid);
     }
     if (event->kind == MSK_EVENT_EXCLUSION_OVERRIDDEN || event->kind == MSK_EVENT_MOVE_STARTED) {
@@ -364,6 +376,30 @@ note_end_of_isolation(MskHistoryEntry *entry, const MskEvent *event)
     }
 }
 
+/* A host that was only blocked can come back with the instances that were left on it. */
+static void
+end_spared_outages(const MskHistoryBuilder *self, const MskEvent *unblocked)
+{
+    const char *running = msk_event_get(unblocked, "running");
+    g_auto(GStrv) uuids = g_strsplit(running != NULL ? running : "", " ", -1);
+
+    for (char **uuid = uuids; *uuid != NULL; uuid++) {
+        MskOutage *outage = g_hash_table_lookup(self->outages, *uuid);
+        int64_t back_us = unblocked->at_us;
+
+        if (outage == NULL || outage->state != MSK_OUTAGE_IS_LEFT_DOWN ||
+            outage->failure != MSK_FAILURE_HOST || outage->is_given_up) {
+            continue;
+        }
+        for (unsigned i = 0; i < outage->entry->events->len; i++) {
+            const MskEvent *event = g_ptr_array_index(outage->entry->events, i);
+
+            back_us = event->kind == MSK_EVENT_HOST_RETURNING ? event->at_us : back_us;
+        }
+        msk_history_end_left_down(outage, MSK_OUTAGE_IS_BACK, back_us, NULL);
+    }
+}
+
 /* Returns: (nullable) the entry of the event. */
 static MskHistoryEntry *
 note_host_event(MskHistoryBuilder *self, const MskEvent *event)
@@ -397,6 +433,8 @@ note_host_event(MskHistoryBuilder *self, const MskEvent *event)
         entry->is_hidden = true;
     } else if (entry != NULL && kind == MSK_EVENT_ISOLATION_ENDED) {
         note_end_of_isolation(entry, event);
+    } else if (kind == MSK_EVENT_HOST_UNBLOCKED) {
+        end_spared_outages(self, event);
     } else if (entry != NULL && kind == MSK_EVENT_DRY_RUN) {
         entry->host_state = MSK_ENTRY_HOST_UNKNOWN;
     }
