@@ -327,7 +327,7 @@ static const Kind kinds[] = {
     {"shifted-devices", BOTH, shift_devices, .percent = 100, .is_third = true, .is_apart = true},
     {"identified", BOTH, .percent = 50, .flag = &cloud.tells_uuids},
     {"corosync", BOTH, .percent = 100, .flag = &cloud.has_corosync, .is_apart = true},
-    {"messages", BOTH, read_messages, .percent = 100, .is_apart = true},
+    {"messages", BOTH, read_messages, .percent = 100},
     {"messages-followed", BOTH, follow_messages, .percent = 50, .is_apart = true},
     {"only-planned-work", BOTH, expect_planned_work, .percent = 100, .is_apart = true},
     {"local-disks", NOVA, give_local_disks, .percent = 60, .is_apart = true},

@@ -65,7 +65,7 @@ wrong_host_reports(SimHost *host)
 {
     SimServer *server = any_server();
 
-    if (host != server->host && host != server->migrating_to && !host->off) {
+    if (host != server->host && host != server->migrating_to && !host->off && !host->monitor_dead) {
         server->misreported_life = server->life;
         g_free(sim_report_server(server, host, SIM_IS_DOWN, sim_now_us()));
     }

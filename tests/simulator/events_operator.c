@@ -8,6 +8,7 @@
 #include "events.h"
 #include "properties.h"
 #include "facts.h"
+#include "messages.h"
 #include "simulated_database.h"
 #include "simulated_monitor.h"
 #include "simulated_storage.h"
@@ -60,6 +61,14 @@ operator_confirms_off(SimHost *host)
     if (host->off && !is_removed(host)) {
         sim_keep_off(host, true);
         sim_hold(host, SIM_HOLD_CANCELLED, false);
+        bool is_site_dark = true;
+
+        for (unsigned i = 0; i < cloud.n_hosts; i++) {
+            is_site_dark &= cloud.hosts[i].off;
+        }
+        if (sim_exempt_if(is_site_dark, SIM_EXEMPT_CONFIRMED_IN_POWER_CUT)) {
+            host->confirmed_early_us = sim_now_us();
+        }
         run_lifting(sim_confirm_off, host);
         sim_keep_off(host, false);
     }
@@ -214,6 +223,7 @@ operator_purges([[maybe_unused]] SimHost *host)
     int64_t counts[MSK_PURGED_TABLES];
 
     g_assert_true(msk_store_purge(sim_store(), 0, 0, counts, NULL));
+    sim_forget_deaths();
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
 

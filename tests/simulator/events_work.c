@@ -106,7 +106,9 @@ operator_stops_instance(SimServer *server)
     wait_for_end(server);
     g_autoptr(MskWork) work = read_work(server);
 
-    if (server->wish == SIM_WISH_OFF && server->copies != 0) {
+    if (server->wish == SIM_WISH_OFF && server->copies != 0 && server->host->libvirtd_down) {
+        sim_forget_wish(server, SIM_EXEMPT_REQUEST_FAILED); /* its guest may yet shut down */
+    } else if (server->wish == SIM_WISH_OFF && server->copies != 0) {
         server->wish = SIM_WISH_ON;
         server->unseen_us = sim_now_us();
     } else if (server->wish == SIM_WISH_OFF && (work == NULL || work->cancelled_by != NULL)) {

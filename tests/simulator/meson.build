@@ -80,9 +80,9 @@ test('libvirt-histories', histories, args: ['--libvirt', '--histories=80'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
 test('local-disk-histories', histories,
   args: ['--histories=15', '--grade=2',
-         '--kinds=local-disks,all-devices,no-cluster,ceph,host-dies,host-reboots,crash,call-faults'],
+         '--kinds=messages,local-disks,all-devices,no-cluster,ceph,host-dies,host-reboots,crash,call-faults'],
   protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
-site_kinds = 'no-cluster,duplicate-reports,slight-clock-skew,call-faults,'
+site_kinds = 'messages,no-cluster,duplicate-reports,slight-clock-skew,call-faults,'
 foreach name, kinds : {'switch': 'all-devices,unconfirmed-reports,switch-restarts,crash',
                        'shifted-devices': 'shifted-devices,host-dies',
                        'freezing-guest': 'all-devices,auto-return,auto-move-back,guest-freezes-hosts',
@@ -106,12 +106,7 @@ foreach name, kinds : {'message': 'messages-followed,unmovable-instance,local-di
       protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
   endforeach
 endforeach
-foreach prefix, backend : {'': [], 'libvirt-': ['--libvirt']}
-  test(prefix + 'mixed-message-histories', histories,
-    args: backend + ['--histories=20', '--kinds=all,messages'],
-    protocol: 'tap', env: test_env, suite: simulator_suites, timeout: 900)
-endforeach
-order_kinds = 'start-order,order-checked,all-devices,cluster-fences,slight-clock-skew,'
+order_kinds = 'messages,start-order,order-checked,all-devices,cluster-fences,slight-clock-skew,'
 order_kinds += 'host-dies,host-reboots,host-shuts-down,power-cut,call-fails,stop,pause'
 foreach prefix, backend : {'': [], 'libvirt-': ['--libvirt']}
   test(prefix + 'order-histories', histories,

@@ -340,6 +340,8 @@ is_of_another(const SimServer *server, const MskNotification *notification)
     return (strstr(notification->payload, "RESUME_") != NULL &&
             (!server->paused_by_storage || server->copies == 0)) ||
            server->storage_reported_us > server->requested_us ||
+           (server->storage_failed_on != NULL && server->impaired_life == server->life &&
+            server->booted_us > server->requested_us) ||
            MAX(server->crashed_us, server->stopped_us) > server->requested_us ||
            ((server->n_evacuations > 0 || server->wish == SIM_WISH_OFF) &&
             server->host->died_us > server->requested_us) ||

@@ -129,17 +129,17 @@ check_claims(const SimMessage *message, const SimServer *server, const char *sta
          is_named_after(message, " is running again: ", server) ||
          is_named_after(message, " are running again: ", server)) &&
         has_held(server, KNOWN_OFF, message, COMPOSING_S) && !was_just_started(server)) {
-        sim_fail_in(SIM_GRADE_FIRST, "%s does not run, and a message says that it does: %s",
+        sim_fail_in(sim_grade(server), "%s does not run, and a message says that it does: %s",
                     server->uuid, summary);
     }
     if ((g_strcmp0(state, "down") == 0 || is_named_after(message, " is down: ", server) ||
          is_named_after(message, " are down: ", server)) &&
         has_held(server, KNOWN_RUNNING, message, CONFIRMING_S) && !may_be_reported_late(server)) {
-        sim_fail_in(SIM_GRADE_FIRST, "%s runs, and a message says that it is down: %s",
+        sim_fail_in(sim_grade(server), "%s runs, and a message says that it is down: %s",
                     server->uuid, summary);
     }
     if (g_strcmp0(state, "undecided") == 0 && g_str_has_prefix(summary, crash)) {
-        sim_fail_in(SIM_GRADE_FIRST, "nobody knows whether %s has crashed: %s", server->uuid,
+        sim_fail_in(sim_grade(server), "nobody knows whether %s has crashed: %s", server->uuid,
                     summary);
     }
 }

@@ -22,6 +22,8 @@ typedef struct {
     unsigned n_calls;
     bool is_alone; /* no message has had another host, or another failure of this one */
     bool has_ended;
+    bool is_purged;
+    bool was_booting;  /* by the last message */
     bool is_ready_due; /* a message has told of it while it was off */
     int64_t ready_us;  /* since when it has been ready, while the engines could work; or 0 */
 } Death;
@@ -37,6 +39,16 @@ death_of(const SimHost *host)
         *self = (Death){.n_deaths = host->n_deaths, .is_alone = true};
     }
     return self;
+}
+
+void
+sim_forget_deaths(void)
+{
+    for (unsigned i = 0; i < cloud.n_hosts; i++) {
+        Death *self = death_of(&cloud.hosts[i]);
+
+        self->is_purged = true;
+    }
 }
 
 /* Each host has a paragraph, which begins with its name. */
@@ -79,16 +91,26 @@ check_story_of_death(const SimMessage *message, const SimHost *host)
         !sim_message_has_host(message, host)) {
         return;
     }
-    if (self->has_ended && sim_message_is(message, "event", "incident_began") &&
+    if (self->has_ended && !self->is_purged && sim_message_is(message, "event", "incident_began") &&
         g_str_has_prefix(summary, reboot)) {
-        sim_fail_in(SIM_GRADE_FIRST, "the failure of %s begins again with its boot: %s", host->name,
-                    summary);
+        sim_fail("the failure of %s begins again with its boot: %s", host->name, summary);
     }
     self->has_ended |= host->off && sim_message_is(message, "event", "incident_ended") &&
                        says_of(message, host, " has failed, and ");
-    self->is_alone &= is_only_about(message, host) && (self->n_messages > 0 || host->off);
+    /* If its last instance leaves a host that shuts down, the missing host is another incident. */
+    bool is_split = host->off && sim_message_is(message, "event", "incident_ended") &&
+                    g_str_has_prefix(summary, reboot);
+
+    self->is_alone &= is_only_about(message, host) && (self->n_messages > 0 || host->off) &&
+                      !is_split && !self->is_purged;
     self->n_messages++;
-    self->n_calls += sim_message_is(message, "level", "problem") ? 1 : 0;
+    /* A cluster can fence a host after the engine has powered it on, which needs an operator too.
+     */
+    bool is_boot_revoked =
+        self->was_booting && strstr(message->text, "Next step: Power on.") != NULL;
+
+    self->n_calls += sim_message_is(message, "level", "problem") || is_boot_revoked ? 1 : 0;
+    self->was_booting = says_of(message, host, " is booting.");
     /* An operator who is called again is told again how that has ended. */
     unsigned most = MOST_WITHOUT_CALL + (self->n_calls > 0 ? 2 * self->n_calls - 1 : 0);
 
@@ -120,6 +142,6 @@ check_ready_is_told(const SimHost *host)
     } else if (self->ready_us == 0) {
         self->ready_us = sim_now_us();
     } else if (self->is_ready_due && sim_now_us() - self->ready_us > READY_US) {
-        sim_fail_in(SIM_GRADE_FIRST, "%s is ready, and no message has said so", host->name);
+        sim_fail("%s is ready, and no message has said so", host->name);
     }
 }

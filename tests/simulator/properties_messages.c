@@ -6,9 +6,11 @@
 
 #include "engine/host/wait.h"
 #include "messages.h"
+#include "operate/incident/incident.h"
 #include "properties.h"
 #include "simulated_ceph.h"
 #include "simulated_check_ins.h"
+#include "simulated_spool.h"
 #include "simulation.h"
 #include "store/records/instances/instance_records.h"
 
@@ -135,8 +137,17 @@ static bool
 is_stop_unreported(const SimServer *server, const SimHost *place)
 {
     return sim_exempt_if(!cloud.is_libvirt && place->off && server->host == place &&
-                             server->is_end_unreported && server->vm_state == MSK_VM_STOPPED,
+                             (server->is_end_unreported || sim_spool_has(server, place)) &&
+                             server->vm_state == MSK_VM_STOPPED,
                          SIM_EXEMPT_UNREPORTED_STOP);
+}
+
+/* Nova accepts the start of a stopped instance on a dead host, which makes no failure of it. */
+static bool
+is_lost_with(const SimServer *server, const SimHost *place)
+{
+    return !is_stop_unreported(server, place) &&
+           !(server->vm_state == MSK_VM_STOPPED && server->by_hand_us > place->died_us);
 }
 
 static bool
@@ -144,7 +155,7 @@ is_recorded(const SimServer *server, const SimHost *place)
 {
     g_autoptr(GPtrArray) records = NULL;
 
-    if (is_found_missing(place) && !is_stop_unreported(server, place)) {
+    if (is_found_missing(place) && is_lost_with(server, place)) {
         return true;
     }
     g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &records, NULL), ==, MSK_STORE_DONE);
@@ -156,7 +167,7 @@ static bool
 can_be_known(const SimServer *server, const Watched *self)
 {
     return self->is_recorded || (!server->ha_enabled && server->reported_life == server->life) ||
-           (is_silent_among_others(self->place) && !is_stop_unreported(server, self->place));
+           (is_silent_among_others(self->place) && is_lost_with(server, self->place));
 }
 
 /*
@@ -171,10 +182,10 @@ was_host_failure_just_told(void)
 
 /* The first message about a host waits for its storage heartbeat. */
 static int64_t
-time_to_tell(const SimHost *place)
+time_to_tell(const SimServer *server, const SimHost *place)
 {
-    bool is_first_host = is_found_missing(place) && is_watched(place) && !ceph.has_heartbeats &&
-                         !was_host_failure_just_told();
+    bool is_first_host = server->host == place && is_found_missing(place) && is_watched(place) &&
+                         !ceph.has_heartbeats && !was_host_failure_just_told();
 
     return is_first_host ? FIRST_HOST_US : WINDOW_US + SLACK_US;
 }
@@ -187,10 +198,10 @@ check_failure_is_told(const SimServer *server, Watched *self)
         self->known_us = 0;
     } else if (self->known_us == 0) {
         self->known_us = sim_now_us();
-        self->tell_within_us = time_to_tell(self->place);
+        self->tell_within_us = time_to_tell(server, self->place);
     }
     if (self->told_down == NULL && has_lasted(self->known_us, self->tell_within_us)) {
-        sim_fail_in(SIM_GRADE_FIRST, "%s is down, and no message has said so within %d s",
+        sim_fail_in(sim_grade(server), "%s is down, and no message has said so within %d s",
                     server->uuid, (int) (self->tell_within_us / SECOND));
     }
 }
@@ -220,6 +231,40 @@ sim_is_in_trouble(const SimHost *host)
             (record->evidence.absence != MSK_ABSENCE_NONE && record->state != MSK_HOST_DOWN));
 }
 
+/* The call for the operator is over, and the engine is still at work for another instance. A dead
+ * host has no message to spare for that. */
+static bool
+does_recovery_go_on(void)
+{
+    g_autoptr(MskSituation) situation = msk_situation_new();
+    bool goes_on = false;
+
+    situation->is_brief = true;
+    if (!msk_situation_read(situation, sim_store(), 0, NULL)) {
+        return true;
+    }
+    for (unsigned i = 0; i < situation->incidents->len; i++) {
+        const MskIncidentView *incident = g_ptr_array_index(situation->incidents, i);
+
+        for (unsigned k = 0; k < incident->hosts->len; k++) {
+            goes_on |=
+                ((const MskIncidentHost *) incident->hosts->pdata[k])->state == MSK_RECOVERING;
+        }
+    }
+    for (unsigned i = 0; goes_on && i < cloud.n_servers; i++) {
+        if (servers[i].is_down) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_end_overdue(const Watched *self)
+{
+    return is_end_due(self) && has_lasted(MAX(calm_us, self->told_down->queued_us), END_US);
+}
+
 static void
 check_end_is_told(const SimServer *server, const Watched *self)
 {
@@ -235,8 +280,11 @@ check_end_is_told(const SimServer *server, const Watched *self)
             calm_us = sim_now_us(); /* its failure has not ended, or one beside it */
         }
     }
+    if (is_end_overdue(self) && does_recovery_go_on()) {
+        calm_us = sim_now_us();
+    }
     /* A message may have arrived while the records were read. */
-    if (is_end_due(self) && has_lasted(MAX(calm_us, self->told_down->queued_us), END_US)) {
+    if (is_end_overdue(self)) {
         sim_fail_in(sim_grade(server), "%s is back, and the last message still has it as down",
                     server->uuid);
     }
@@ -271,7 +319,7 @@ check_no_all_clear(const SimMessage *message, const SimServer *server, const Wat
                            message->queued_us - self->known_us > FIRST_HOST_US);
 
     if (is_last_word(message) && is_down(server) && is_of_incident && self->told_down == NULL) {
-        sim_fail_in(SIM_GRADE_FIRST, "%s is down, and a message gives the all-clear: %s",
+        sim_fail_in(sim_grade(server), "%s is down, and a message gives the all-clear: %s",
                     server->uuid, json_string_value(json_object_get(message->body, "summary")));
     }
 }
@@ -304,8 +352,7 @@ check_operator_is_called(const SimHost *host, int64_t *since_us)
         *since_us = sim_now_us();
     }
     if (has_lasted(*since_us, SLACK_US)) {
-        sim_fail_in(SIM_GRADE_FIRST, "%s needs an operator, and the last message denies that",
-                    host->name);
+        sim_fail("%s needs an operator, and the last message denies that", host->name);
     }
 }
 
@@ -315,7 +362,7 @@ check_promise_is_kept(const SimServer *server, const Watched *self)
     if (self->is_down && self->told_down != NULL && self->is_end_promised &&
         sim_message_is(self->told_down, "state", "recovering") &&
         has_lasted(MAX(self->told_down->queued_us, calm_us), RECOVERY_US)) {
-        sim_fail_in(SIM_GRADE_FIRST, "%s stays down, and the last message needs no action",
+        sim_fail_in(sim_grade(server), "%s stays down, and the last message needs no action",
                     server->uuid);
     }
 }

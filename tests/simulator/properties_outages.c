@@ -16,6 +16,7 @@
 
 typedef struct {
     int64_t crashed_us; /* the last failure that was noted */
+    int64_t since_us;   /* the same, or the later time from which its outage can count */
     bool is_owed;       /* it has been down since that failure, and has been meant to run */
     unsigned n_failures;
     int64_t least_us; /* from such failures until it ran again */
@@ -43,15 +44,21 @@ follow(Truth *self, const SimServer *server)
         /* Without check-ins, nothing says when a host went down that is reported by its boot. */
         bool is_undated = !sim_has_runs() && server->host->died_us >= self->crashed_us;
 
-        self->least_us += is_undated ? 0 : server->booted_us - self->crashed_us;
+        self->least_us += is_undated ? 0 : MAX(server->booted_us - self->since_us, 0);
         self->is_owed = false;
     }
     if (server->crashed_us != self->crashed_us) {
-        self->crashed_us = server->crashed_us;
+        self->crashed_us = self->since_us = server->crashed_us;
         self->is_owed = true;
         self->n_failures++;
     } else if (self->was_well && !is_well(server)) {
         self->n_failures++;
+    }
+    self->since_us = MAX(self->since_us, server->host->confirmed_early_us);
+    /* No process ends on a host that is frozen. */
+    if (server->crashed_on == server->host && !server->host->off && server->host->compute_dead &&
+        server->host->libvirtd_down && server->host->monitor_dead) {
+        self->since_us = sim_now_us();
     }
     /* The engine does not see what becomes of an instance that it is not to bring back. One with a
      * local disk stops waiting when the operator declares its host to be in service. */
@@ -66,7 +73,9 @@ follow(Truth *self, const SimServer *server)
     }
     /* An outage lasts from one sign of life to the next, and a host that cannot check in gives
      * none. */
-    self->most_us += self->was_well && !cloud.api_away && !trouble.database_away ? 0 : SECOND;
+    bool is_heard = !cloud.api_away && !trouble.database_away && !server->host->monitor_dead;
+
+    self->most_us += self->was_well && is_heard ? 0 : SECOND;
 }
 
 /* It fails while the database is away. */

@@ -430,6 +430,24 @@ sim_count_final_exemptions(void)
     }
 }
 
+/* A Python API accepts it only after the host's return, and it then decides the instance. */
+static char *
+find_kept_notification(void)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+        g_autoptr(MskHostRecord) host =
+            server->is_boot_unreported && !server->host->off && !server->host->monitor_dead
+                ? sim_host_status(server->host->name)
+                : NULL;
+
+        if (host != NULL && !host->host->on_maintenance && sim_is_undecided(server)) {
+            return g_strdup_printf("%s is undecided, and its notification is kept", server->uuid);
+        }
+    }
+    return NULL;
+}
+
 char *
 sim_find_unsettled(SimGrade *ret_grade)
 {
@@ -452,6 +470,7 @@ sim_find_unsettled(SimGrade *ret_grade)
     g_assert_cmpint(msk_store_down_list(sim_store(), NULL, &instances, NULL), ==, MSK_STORE_DONE);
     found = find_false_host(hosts);
     found = found != NULL ? found : find_false_instance(instances);
+    found = found != NULL ? found : find_kept_notification();
     found = found != NULL ? found : find_open_notification();
     found = found != NULL ? found : find_open_work();
     found = found != NULL ? found : find_false_gauge(hosts, instances);

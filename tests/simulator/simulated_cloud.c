@@ -2666,6 +2666,7 @@ migrate_later(void *data)
             server->copies == 0 ? ", and runs nowhere" : "");
     sim_move_process(server, server->host, job->target);
     server->host = job->target;
+    server->arrived_us = sim_now_us();
     free_source(server);
     server->has_no_state = server->copies == 0;
     end_task(server, server->copies == 0 && cloud.migration_errs ? MSK_VM_ERROR : MSK_VM_ACTIVE);

@@ -83,8 +83,9 @@ typedef struct SimHost {
     SimKernel kernel;
     unsigned n_power_ons;
     unsigned n_ordered_power_ons;
-    int64_t returned_early_us; /* put into service while it was booting */
-    char *control_attributes;  /* (nullable) */
+    int64_t confirmed_early_us; /* confirmed off while no host had power */
+    int64_t returned_early_us;  /* put into service while it was booting */
+    char *control_attributes;   /* (nullable) */
     SimFence fence;
     bool is_behind_switch; /* that restarts, and is back within storm_window */
     bool has_wrong_device; /* another host has it too, or it is another machine's */
@@ -153,23 +154,23 @@ typedef struct {
     int64_t resumed_us;         /* when an engine last resumed it; 0: never */
     int64_t owner_acted_us;     /* when its owner last stopped or rebuilt it; 0: never */
     SimOrder order;
-    const SimHost *arriving_on;       /* see SimCloud.loses_arrivals */
-    bool is_outage_given_up;          /* `instance give-up` has ended the wait for its storage */
-    bool has_left_storage;            /* it has run on another host since its storage failed */
-    int64_t unseen_us;                /* a change that no engine can have read from libvirt yet */
-    bool is_host_unread;              /* that change was the adding of its host */
-    int64_t saved_us;                 /* when a late target changed its record, by Nova's clock */
-    int64_t arrived_us;               /* the end of its last migration; 0 after a start */
-    int64_t storage_reported_us;      /* when the API learnt of the present outage; 0: not yet */
-    unsigned copies;                  /* a bit for each host where it runs */
-    unsigned life;                    /* counts its starts */
-    int64_t booted_us;                /* of the last one, on sim_now_us() */
-    int64_t started_by_id;            /* the evacuation that has started it, as its owner wants */
-    unsigned n_evacuations;           /* that ended on another host */
-    bool hangs;                       /* its guest, or a disk */
-    bool powered_itself_off;          /* its guest did, and nobody has started it since */
-    const SimHost *crashed_on;        /* (nullable) where its QEMU last died */
-    unsigned ran_on;                  /* a bit for each host that went down while it ran there */
+    const SimHost *arriving_on;  /* see SimCloud.loses_arrivals */
+    bool is_outage_given_up;     /* `instance give-up` has ended the wait for its storage */
+    bool has_left_storage;       /* it has run on another host since its storage failed */
+    int64_t unseen_us;           /* a change that no engine can have read from libvirt yet */
+    bool is_host_unread;         /* that change was the adding of its host */
+    int64_t saved_us;            /* when a late target changed its record, by Nova's clock */
+    int64_t arrived_us;          /* the end of its last migration; without Nova 0 after a start */
+    int64_t storage_reported_us; /* when the API learnt of the present outage; 0: not yet */
+    unsigned copies;             /* a bit for each host where it runs */
+    unsigned life;               /* counts its starts */
+    int64_t booted_us;           /* of the last one, on sim_now_us() */
+    int64_t started_by_id;       /* the evacuation that has started it, as its owner wants */
+    unsigned n_evacuations;      /* that ended on another host */
+    bool hangs;                  /* its guest, or a disk */
+    bool powered_itself_off;     /* its guest did, and nobody has started it since */
+    const SimHost *crashed_on;   /* (nullable) where its QEMU last died */
+    unsigned ran_on;             /* a bit for each host that went down while it ran there */
     const SimHost *storage_failed_on; /* (nullable) */
     bool paused_by_storage;
     bool has_local_disk;    /* and none in Ceph */

@@ -436,7 +436,8 @@ sim_has_arrived_during_shutdown(const SimServer *server)
 {
     const Monitor *monitor = monitor_of(server->host);
 
-    return monitor->is_host_stopping && server->arrived_us >= monitor->stopping_since_us &&
+    return monitor->is_host_stopping &&
+           MAX(server->arrived_us, server->booted_us) >= monitor->stopping_since_us &&
            sim_runs_where_shown(server);
 }
 

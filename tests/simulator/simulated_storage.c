@@ -209,8 +209,9 @@ sim_is_fenced_for_old_guests(const SimHost *host)
         const SimServer *server = &cloud.servers[i];
 
         if (sim_runs_on(server, host)) {
-            has_old =
-                has_old || server->host != host || server->copies != 1u << (host - cloud.hosts);
+            /* It is also outdated if a failed evacuation has launched it for a moment. */
+            has_old = has_old || server->host != host || server->left_on != 0 ||
+                      server->copies != 1u << (host - cloud.hosts);
             has_working = has_working || server->has_local_disk;
         }
     }

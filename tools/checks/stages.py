@@ -114,7 +114,7 @@ def unit_full(stage: Stage) -> None:
 
 
 def new_seeds(stage: Stage) -> None:
-    """3,000 random histories for each backend, from a seed that it draws; MSK_SEED repeats one"""
+    """2,000 random histories for each backend, from a seed that it draws; MSK_SEED repeats one"""
     stage.draw_histories(build_plain(stage))
 
 
