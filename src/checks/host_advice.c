@@ -204,14 +204,6 @@ advise(const MskHostRecord *status, MskRecordTime now)
     if (state == MSK_HOST_IN_SERVICE) {
         return (MskHostAdvice){0};
     }
-    /* A blocked host lacks its storage by the engine's own doing. */
-    if (state == MSK_HOST_RETURNING && !status->has_open_moves && msk_host_lacks_storage(status) &&
-        status->storage.blocked_at.us == 0) {
-        return (MskHostAdvice){
-            g_strdup(status->wait_reason),
-            "It has not reached the storage that it had lost. Repair that first, and then run",
-            msk_remedy(MSK_DO_RETURN, status->host->name), false};
-    }
     if (way.place != MSK_PLACE_NONE) {
         return advise_on_way_back(status, &way, &wait);
     }

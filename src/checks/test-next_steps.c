@@ -28,6 +28,8 @@ enum {
     NO_STORAGE = 1 << 16,
     LEDGER_STALLS = 1 << 17,
     BLOCKED = 1 << 18,
+    READY = 1 << 19,
+    STUCK = 1 << 20, /* it has been found unready, and is in its state for long */
 };
 
 /* @cause: (nullable) why the last attempt has left its instance behind. */
@@ -78,6 +80,9 @@ steps_after(MskHostState state, const char *gate, unsigned flags, const MskLeftC
     record.storage.lost_at.us = (flags & NO_STORAGE) ? now.us : 0;
     record.storage.blocked_at.us = (flags & BLOCKED) ? now.us : 0;
     record.storage.instances = (flags & LEDGER_STALLS) ? stalled : NULL;
+    record.back.readiness = (flags & READY)   ? MSK_RETURN_BY_OPERATOR
+                            : (flags & STUCK) ? MSK_RETURN_NOT_READY
+                                              : MSK_RETURN_UNCHECKED;
     if (flags & CONFIRMED) {
         record.evidence.proof_kind = record.evidence.proof_source = confirmed;
         record.evidence.proof_at = now;
@@ -159,9 +164,12 @@ test_each_state_has_its_steps(void)
         {MSK_HOST_DOWN, NO_DEVICE, NULL, "Start the host;[Start maintenance]"},
         {MSK_HOST_DOWN, NO_DEVICE | BLOCKLIST, NULL, "Start the host;[Start maintenance]"},
         {MSK_HOST_DOWN, MAINTENANCE, NULL, "Power on;"},
-        {MSK_HOST_RETURNING, ALIVE, NULL, "Return to service;"},
-        {MSK_HOST_RETURNING, ALIVE | NO_STORAGE, NULL, "Repair the storage;[Return to service]"},
-        {MSK_HOST_RETURNING, ALIVE | NO_STORAGE | BLOCKED, NULL, ""},
+        {MSK_HOST_RETURNING, ALIVE, NULL, ""},
+        {MSK_HOST_RETURNING, ALIVE | READY, NULL, "Return to service;"},
+        {MSK_HOST_RETURNING, ALIVE | NO_STORAGE, NULL, ""}, /* as just after the engine's block */
+        {MSK_HOST_RETURNING, ALIVE | NO_STORAGE | STUCK, NULL,
+         "Repair the storage;[Return to service]"},
+        {MSK_HOST_RETURNING, ALIVE | NO_STORAGE | BLOCKED | STUCK, NULL, ""},
         {MSK_HOST_DEGRADED, ALIVE, NULL, "Start nova-compute;"},
         {MSK_HOST_IN_SERVICE, ALIVE, NULL, "Move back;"},
         {MSK_HOST_IN_SERVICE, ALIVE | NO_STORAGE, NULL, "Repair the storage;"},
