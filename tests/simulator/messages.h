@@ -53,6 +53,9 @@ void sim_wait_for_messages(void);
 
 /** sim_count_down_with: Returns: how many servers are down that last ran on @host. */
 unsigned sim_count_down_with(const SimHost *host);
+/** sim_does_recovery_go_on: whether an instance is down, and the engine is at work. A dead host has
+ *  no message to spare until that has ended. Blocks. */
+bool sim_does_recovery_go_on(void);
 /** sim_is_in_trouble: whether its record has a failure that has not ended. Blocks. */
 bool sim_is_in_trouble(const SimHost *host);
 

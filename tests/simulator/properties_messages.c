@@ -231,10 +231,8 @@ sim_is_in_trouble(const SimHost *host)
             (record->evidence.absence != MSK_ABSENCE_NONE && record->state != MSK_HOST_DOWN));
 }
 
-/* The call for the operator is over, and the engine is still at work for another instance. A dead
- * host has no message to spare for that. */
-static bool
-does_recovery_go_on(void)
+bool
+sim_does_recovery_go_on(void)
 {
     g_autoptr(MskSituation) situation = msk_situation_new();
     bool goes_on = false;
@@ -280,7 +278,7 @@ check_end_is_told(const SimServer *server, const Watched *self)
             calm_us = sim_now_us(); /* its failure has not ended, or one beside it */
         }
     }
-    if (is_end_overdue(self) && does_recovery_go_on()) {
+    if (is_end_overdue(self) && sim_does_recovery_go_on()) {
         calm_us = sim_now_us();
     }
     /* A message may have arrived while the records were read. */

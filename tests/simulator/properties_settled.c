@@ -436,10 +436,10 @@ find_kept_notification(void)
 {
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         const SimServer *server = &cloud.servers[i];
-        g_autoptr(MskHostRecord) host =
-            server->is_boot_unreported && !server->host->off && !server->host->monitor_dead
-                ? sim_host_status(server->host->name)
-                : NULL;
+        g_autoptr(MskHostRecord) host = sim_has_c_monitors() && server->is_boot_unreported &&
+                                                !server->host->off && !server->host->monitor_dead
+                                            ? sim_host_status(server->host->name)
+                                            : NULL;
 
         if (host != NULL && !host->host->on_maintenance && sim_is_undecided(server)) {
             return g_strdup_printf("%s is undecided, and its notification is kept", server->uuid);

@@ -19,6 +19,7 @@
 #include "engine/settings/time_limits.h"
 
 #define MAX_STARTS 10u /* on one host at a time; more would only compete for its disks */
+#define MAX_WAITS  5u  /* for notifications that keep coming */
 
 static void
 clear_watch(MskInstanceWatch *self)
@@ -326,6 +327,22 @@ enter_start_queue(const MskInstanceWatch *self)
     }
 }
 
+/* The next check of the departures is a minute away, so it waits for all that a boot reports. */
+static MskStoreResult
+read_records(MskInstanceWatch *self, GError **error)
+{
+    for (unsigned n_waits = 0;; n_waits++) {
+        MskStoreResult result = msk_store_instance_records(
+            self->job->context->store, self->subject->host_uuid, &self->records, error);
+
+        if (result != MSK_STORE_DONE || !self->subject->checks_departures || n_waits == MAX_WAITS ||
+            !is_gathering(self) || !msk_job_sleep(self->job, MSK_GATHER_US)) {
+            return result;
+        }
+        g_clear_pointer(&self->records, g_ptr_array_unref);
+    }
+}
+
 static void
 run_job(const MskJob *job)
 {
@@ -336,8 +353,7 @@ run_job(const MskJob *job)
                                      .queue = g_ptr_array_new(),
                                      .entering = msk_start_entries_new()};
     g_autoptr(GError) error = NULL;
-    MskStoreResult result =
-        msk_store_instance_records(context->store, subject->host_uuid, &self.records, &error);
+    MskStoreResult result = read_records(&self, &error);
 
     if (result == MSK_STORE_DONE) {
         result = msk_store_host_record(context->store, subject->host_uuid, &self.host, &error);
@@ -372,15 +388,18 @@ free_subject(void *data)
 }
 
 static void
-start_job(MskJobs *jobs, const MskHostOverview *overview, const char *host_uuid,
+start_job(MskJobs *jobs, const MskHostOverview *overview, const MskDownCount *host,
           bool checks_departures)
 {
-    g_autofree char *key =
-        g_strconcat(checks_departures ? "departures from " : "restarts on ", host_uuid, NULL);
+    /* What a boot reports is checked at once, also if other records have been polled all along. */
+    const char *name = !checks_departures                   ? "restarts on "
+                       : host->counts[MSK_DOWN_WAITING] > 0 ? "departures from "
+                                                            : "other departures from ";
+    g_autofree char *key = g_strconcat(name, host->host_uuid, NULL);
 
     if (msk_jobs_is_due(jobs, key, checks_departures ? MSK_DEPARTURE_POLL_US : 0)) {
         MskWatchSubject subject = {
-            g_strdup(host_uuid), overview->now, {msk_now_us()}, checks_departures};
+            g_strdup(host->host_uuid), overview->now, {msk_now_us()}, checks_departures};
 
         msk_jobs_start(jobs, key, run_job, g_memdup2(&subject, sizeof subject), free_subject);
     }
@@ -400,12 +419,12 @@ msk_watch_instances(MskJobs *jobs, const MskHostOverview *overview)
         unsigned n_waiting = host->counts[MSK_DOWN_WAITING];
 
         if (n_waiting > 0) {
-            start_job(jobs, overview, host->host_uuid, false);
+            start_job(jobs, overview, host, false);
         }
         if (n_waiting + host->counts[MSK_DOWN_HOST_STOPPING] +
                 host->counts[MSK_DOWN_STORAGE_FAILED] + host->counts[MSK_DOWN_UNDECIDED] >
             0) {
-            start_job(jobs, overview, host->host_uuid, true);
+            start_job(jobs, overview, host, true);
         }
     }
 }
