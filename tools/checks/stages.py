@@ -20,8 +20,8 @@ SANITIZER_ENV = {
     # GLib 2.74 hands blocks from thread to thread; malloc() does so where sanitizers see it.
     "G_SLICE": "always-malloc",
 }
-# The latest release, 0.7.0. All of its files have passed `analysis-full`.
-ANALYZED = "d0fd1c013c094b8ed2f9d4473e1eb4cf529b59c3"
+# A commit of main whose files have all passed `analysis`.
+ANALYZED = "b046fd1b757235528d9f366a3f853a22bb3fba35"
 NOT_FULL = ["-m", "not full"]
 OUTAGES = "tests/ceph/test_outages.py"
 # Each has a chain of its own.
@@ -86,7 +86,7 @@ def analyze(stage: Stage, *options: str) -> None:
 
 
 def analysis(stage: Stage) -> None:
-    """clang-tidy and cppcheck for the files that differ from the release; the compiler's flags"""
+    """clang-tidy and cppcheck for the files that differ from ANALYZED; the compiler's flags"""
     is_known = stage.run(["git", "cat-file", "-e", ANALYZED]) == 0  # not in a shallow clone
     analyze(stage, "--shallow", *(["--since", ANALYZED] if is_known else []))
 
