@@ -3,6 +3,7 @@
 /* The stored outages agree with the truth. Only their durations are compared, which need no common
  * clock. */
 
+#include "engine/settings/time_limits.h"
 #include "operate/history/ledger.h"
 #include "properties.h"
 #include "simulated_monitor.h"
@@ -22,6 +23,7 @@ typedef struct {
     int64_t least_us; /* from such failures until it ran again */
     int64_t most_us;  /* all the time in which it, its host or its storage did not work */
     bool was_well;
+    const SimHost *host; /* (nullable) a second ago */
 } Truth;
 
 static Truth truths[SIM_MAX_SERVERS];
@@ -65,6 +67,13 @@ follow(Truth *self, const SimServer *server)
     self->is_owed = self->is_owed && server->wish == SIM_WISH_ON && !sim_may_stay_off(server) &&
                     server->by_hand_us < self->crashed_us &&
                     !(server->has_local_disk && server->host->returned_early_us > self->crashed_us);
+    /* The engine takes up to a minute to notice that it has escaped the shutdown of its host. */
+    if (sim_exempt_if(self->was_well && self->host != server->host &&
+                          sim_is_shutting_down(self->host),
+                      SIM_EXEMPT_ARRIVAL_DURING_SHUTDOWN)) {
+        self->most_us += MSK_DEPARTURE_POLL_US;
+    }
+    self->host = server->host;
     self->was_well = is_well(server);
     if (sim_exempt_if(self->was_well && sim_has_arrived_during_shutdown(server),
                       SIM_EXEMPT_ARRIVAL_DURING_SHUTDOWN)) {

@@ -432,6 +432,12 @@ sim_monitor_host_booted(const SimHost *host)
 }
 
 bool
+sim_is_shutting_down(const SimHost *host)
+{
+    return monitor_of(host)->is_host_stopping;
+}
+
+bool
 sim_has_arrived_during_shutdown(const SimServer *server)
 {
     const Monitor *monitor = monitor_of(server->host);
