@@ -104,13 +104,13 @@ check_story_of_death(const SimMessage *message, const SimHost *host)
     self->is_alone &= is_only_about(message, host) && (self->n_messages > 0 || host->off) &&
                       !is_split && !self->is_purged;
     self->n_messages++;
-    /* A cluster can fence a host after the engine has powered it on, which needs an operator too.
-     */
-    bool is_boot_revoked =
-        self->was_booting && strstr(message->text, "Next step: Power on.") != NULL;
+    /* A power-on can fail, or a cluster can fence the host after it. That needs an operator too. */
+    bool is_booting =
+        says_of(message, host, " is booting.") || says_of(message, host, " being powered on.");
+    bool is_boot_revoked = self->was_booting && !is_booting && host->off;
 
     self->n_calls += sim_message_is(message, "level", "problem") || is_boot_revoked ? 1 : 0;
-    self->was_booting = says_of(message, host, " is booting.");
+    self->was_booting = is_booting;
     /* An operator who is called again is told again how that has ended. */
     unsigned most = MOST_WITHOUT_CALL + (self->n_calls > 0 ? 2 * self->n_calls - 1 : 0);
 
