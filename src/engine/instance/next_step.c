@@ -66,6 +66,11 @@ step_by_placement(const MskInstanceFacts *facts)
         facts->placement.is_target ||
         (facts->placement.placed == MSK_PLACED_ELSEWHERE && facts->placement.may_have_come);
 
+    /* A drain has got it off the host in time, which may be off before it can be read again. */
+    if (record->state == MSK_DOWN_HOST_STOPPING && record->run.state == MSK_RUN_MIGRATED &&
+        facts->placement.placed == MSK_PLACED_ELSEWHERE) {
+        return drop(GONE);
+    }
     /* It may have arrived on a host that shuts down, and the inventory has yet to see that. */
     if (record->state == MSK_DOWN_HOST_STOPPING && facts->placement.placed != MSK_PLACED_NOWHERE &&
         (msk_age_us(record->since, facts->now) < MSK_PROBE_AGE_US ||
