@@ -139,9 +139,8 @@ check_ready_is_told(const SimHost *host)
     if (!self->is_ready_due || host->off || host->former_name != NULL || !sim_can_engines_work() ||
         !is_ready(host)) {
         self->ready_us = 0;
-    } else if (self->ready_us == 0) {
-        self->ready_us = sim_now_us();
-    } else if (sim_now_us() - self->ready_us > READY_US && sim_does_recovery_go_on()) {
+    } else if (self->ready_us == 0 ||
+               (sim_now_us() - self->ready_us > READY_US && sim_does_recovery_go_on())) {
         self->ready_us = sim_now_us();
     } else if (self->is_ready_due && sim_now_us() - self->ready_us > READY_US) {
         sim_fail("%s is ready, and no message has said so", host->name);
