@@ -228,6 +228,7 @@ mariadb -e "CREATE DATABASE masakari;
 cat >/etc/masakari/masakari.conf <<'END'
 [DEFAULT]
 auth_strategy = noauth2
+masakari_api_listen = 127.0.0.1
 os_privileged_user_auth_url = http://127.0.0.1:5000
 os_privileged_user_name = masakari
 os_privileged_user_password = secret
