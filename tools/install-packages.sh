@@ -8,6 +8,7 @@ set -eu
 
 list=$(dirname "$0")/packages.txt
 log=$(dirname "$0")/../build/logs/packages.log
+security_list=/etc/apt/sources.list.d/debian-security.list
 export DEBIAN_FRONTEND=noninteractive
 export LC_ALL=C # what apt-cache prints is read below
 
@@ -114,6 +115,19 @@ start_nothing() {
     fi
 }
 
+# Debian adds new compilers to its security suite, which a minimal system lacks.
+add_security_suite() {
+    suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
+    # shellcheck disable=SC2016 # apt fills these in
+    sources=$(apt-get indextargets --format '$(RELEASE) $(REPO_URI)' 'Origin: Debian' | sort -u)
+    mirror=$(printf '%s\n' "$sources" | sed -n "s|^$suite \(.*\)/\$|\1|p" | head -n 1)
+    case $sources in *"$suite-security "*) return 1 ;; esac
+    [ -n "$mirror" ] || return 1
+    say "==> adding $suite-security to apt's sources, in $security_list"
+    printf 'deb %s-security %s-security main\n' "$mirror" "$suite" >"$security_list"
+    apt update || { rm -f "$security_list"; return 1; }
+}
+
 install_with_dnf() {
     [ "$*" = build ] || die "with dnf only the set build can be installed, not '$*'; use a Debian for this target"
     set --
@@ -148,6 +162,9 @@ if [ "$(id -u)" != 0 ]; then
 fi
 if [ -n "$(printf '%s\n' "$need" | without "$known")" ]; then
     apt update || say 'going on with the old lists'
+    ask_apt
+fi
+if [ -n "$(printf '%s\n' "$need" | without "$known")" ] && add_security_suite; then
     ask_apt
 fi
 packages=$(printf '%s\n' "$need" | candidates | tr '\n' ' ')
