@@ -344,6 +344,7 @@ apt-get install -y {older}/masakari-c-common_* {older}/masakari-c-api_* {older}/
 cat >/etc/masakari/masakari.conf <<END
 [DEFAULT]
 auth_strategy = noauth2
+masakari_api_listen = 0.0.0.0
 transport_url = local://
 os_privileged_user_auth_url = http://127.0.0.1:8774/v3
 os_privileged_user_name = masakari
