@@ -115,7 +115,7 @@ start_nothing() {
     fi
 }
 
-# Debian adds new compilers to its security suite, which a minimal system lacks.
+# Debian 12 has clang 22 only in its security suite, which a minimal system lacks.
 add_security_suite() {
     suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
     # shellcheck disable=SC2016 # apt fills these in
