@@ -118,8 +118,7 @@ start_nothing() {
 # Debian 12 has clang 22 only in its security suite, which a minimal system lacks.
 add_security_suite() {
     suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
-    # shellcheck disable=SC2016 # apt fills these in
-    sources=$(apt-get indextargets --format '$(RELEASE) $(REPO_URI)' 'Origin: Debian' | sort -u)
+    sources=$(apt-get indextargets --format "\$(RELEASE) \$(REPO_URI)" 'Origin: Debian' | sort -u)
     mirror=$(printf '%s\n' "$sources" | sed -n "s|^$suite \(.*\)/\$|\1|p" | head -n 1)
     case $sources in *"$suite-security "*) return 1 ;; esac
     [ -n "$mirror" ] || return 1
