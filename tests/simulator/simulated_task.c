@@ -88,7 +88,8 @@ leave_stack([[maybe_unused]] MskTask *self, [[maybe_unused]] const MskTask *next
 {
 #ifdef HAS_SANITIZER
     left = self;
-    __sanitizer_start_switch_fiber(&self->shadow, next->bottom, next->n_bytes);
+    /* NULL frees its 11 MB. Those of thousands of jobs would make fork() fail. */
+    __sanitizer_start_switch_fiber(self->ended ? NULL : &self->shadow, next->bottom, next->n_bytes);
 #endif
 }
 
