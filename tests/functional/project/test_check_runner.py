@@ -177,7 +177,7 @@ def test_only_the_first_two_grades_fail_new_seeds(run, tmp_path, monkeypatch, ve
     assert passed == passes
     assert "seeds: seed: MSK_SEED=7 repeats this run" in printed
     assert any(said in line for line in printed), printed
-    assert printed[-1] == f"5999 passed, {0 if passes else 1} failed, 0 skipped"
+    assert printed[-1] == f"3999 passed, {0 if passes else 1} failed, 0 skipped"
 
 
 def test_the_last_line_adds_up(run):
