@@ -23,7 +23,9 @@ typedef struct {
     int64_t least_us; /* from such failures until it ran again */
     int64_t most_us;  /* all the time in which it, its host or its storage did not work */
     bool was_well;
-    const SimHost *host; /* (nullable) a second ago */
+    const SimHost *host;   /* (nullable) a second ago */
+    const SimHost *source; /* (nullable) of its evacuation, until the engine has seen that end */
+    bool is_source_doubted;
 } Truth;
 
 static Truth truths[SIM_MAX_SERVERS];
@@ -36,6 +38,26 @@ is_well(const SimServer *server)
     return sim_runs_where_shown(server) && !server->hangs && !server->paused_by_storage &&
            server->storage_failed_on == NULL && !host->is_blocked && !host->has_no_uplink &&
            !sim_probe_finds_fault(host) && !(host->compute_dead && host->monitor_dead);
+}
+
+/* The engine follows no evacuation while the proof that it rests on is in doubt. */
+static bool
+has_left_doubted_host(Truth *self, const SimServer *server)
+{
+    if (self->host != NULL && self->host != server->host && self->host->off) {
+        self->source = self->host;
+    }
+    if (self->source == NULL) {
+        return false;
+    }
+    sim_stop_time(true);
+    g_autoptr(MskHostRecord) record = sim_host_status(self->source->name);
+
+    sim_stop_time(false);
+    self->source = record != NULL && record->has_open_moves ? self->source : NULL;
+    self->is_source_doubted =
+        self->source != NULL && (self->is_source_doubted || record->power.victim != NULL);
+    return self->is_source_doubted;
 }
 
 static void
@@ -73,9 +95,12 @@ follow(Truth *self, const SimServer *server)
                       SIM_EXEMPT_ARRIVAL_DURING_SHUTDOWN)) {
         self->most_us += MSK_DEPARTURE_POLL_US;
     }
+    bool is_unfollowed = has_left_doubted_host(self, server);
+
     self->host = server->host;
     self->was_well = is_well(server);
-    if (sim_exempt_if(self->was_well && sim_has_arrived_during_shutdown(server),
+    if (sim_exempt_if(self->was_well && is_unfollowed, SIM_EXEMPT_DOUBT_DURING_EVACUATION) ||
+        sim_exempt_if(self->was_well && sim_has_arrived_during_shutdown(server),
                       SIM_EXEMPT_ARRIVAL_DURING_SHUTDOWN)) {
         self->most_us += SECOND;
         return;
