@@ -9,7 +9,7 @@ import json
 import os
 import subprocess
 
-from kit.host import wait_until
+from kit.host import KitError, wait_until
 from kit.services import program
 
 
@@ -57,7 +57,11 @@ def wait_for(site, name, state, waits_for=None):
         host = host_of(site, name)
         return host if (host["state"], host["waits_for"]) == (state, waits_for) else None
 
-    return wait_until(look, 90, f"{name} to be {state} and wait for {waits_for}")
+    try:
+        return wait_until(look, 90, f"{name} to be {state} and wait for {waits_for}")
+    except KitError as error:  # the site and its logs are gone when the failure is read
+        raise KitError(f"{error}; it is {host_of(site, name)}\n"
+                       f"{status(site, 'events').stdout}") from error
 
 
 def refused(site, line):
