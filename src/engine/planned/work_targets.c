@@ -28,7 +28,10 @@ find_last_resort(const MskCloud *cloud)
 {
     for (unsigned i = 0; cloud->has_scheduler && i < cloud->hosts->len; i++) {
         const MskTarget *host = g_ptr_array_index(cloud->hosts, i);
-        bool is_to_be_closed = host->lacks_uplink && host->is_reachable && !host->is_disabled;
+        /* The engine disables such a host only after a while, and never one on maintenance. */
+        bool is_to_be_closed =
+            (host->lacks_storage || (host->lacks_uplink && host->is_reachable)) &&
+            !host->is_disabled;
 
         if (!host->is_failed &&
             (is_to_be_closed || (host->is_usable && host->drawback != MSK_REASON_NONE))) {
@@ -451,7 +454,7 @@ msk_check_scheduler(const MskRecoveryContext *context, GError **error)
     for (unsigned i = 0; i < survey->cloud.hosts->len; i++) {
         const MskTarget *one = g_ptr_array_index(survey->cloud.hosts, i);
 
-        is_all_in_service &= one->is_in_service && !one->lacks_uplink;
+        is_all_in_service &= one->is_in_service && !one->lacks_uplink && !one->lacks_storage;
     }
     if (is_all_in_service) {
         return true;
