@@ -99,9 +99,9 @@ follow(Truth *self, const SimServer *server)
 
     self->host = server->host;
     self->was_well = is_well(server);
-    if (sim_exempt_if(self->was_well && is_unfollowed, SIM_EXEMPT_DOUBT_DURING_EVACUATION) ||
-        sim_exempt_if(self->was_well && sim_has_arrived_during_shutdown(server),
-                      SIM_EXEMPT_ARRIVAL_DURING_SHUTDOWN)) {
+    /* The manual counts from the beginning of a shutdown, however long a guest goes on running. */
+    if (sim_is_shutting_down(server->host) ||
+        sim_exempt_if(self->was_well && is_unfollowed, SIM_EXEMPT_DOUBT_DURING_EVACUATION)) {
         self->most_us += SECOND;
         return;
     }

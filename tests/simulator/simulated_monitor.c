@@ -31,7 +31,6 @@ typedef struct {
     bool has_missed_boot;
     bool has_lost_state; /* and has not listed the domains since */
     bool is_host_stopping;
-    int64_t stopping_since_us;
     bool knows_of_shutdown; /* its saved state stays as it is from then on */
 } Monitor;
 
@@ -437,16 +436,6 @@ sim_is_shutting_down(const SimHost *host)
     return monitor_of(host)->is_host_stopping;
 }
 
-bool
-sim_has_arrived_during_shutdown(const SimServer *server)
-{
-    const Monitor *monitor = monitor_of(server->host);
-
-    return monitor->is_host_stopping &&
-           MAX(server->arrived_us, server->booted_us) >= monitor->stopping_since_us &&
-           sim_runs_where_shown(server);
-}
-
 void
 sim_host_shut_down(SimHost *host)
 {
@@ -455,7 +444,6 @@ sim_host_shut_down(SimHost *host)
     sim_log("%s shuts down", host->name);
     sim_announce_shutdown(host);
     monitor_of(host)->is_host_stopping = true;
-    monitor_of(host)->stopping_since_us = sim_now_us();
     catch_up(host);
     note_losses(host);
     sim_sleep(SECOND);

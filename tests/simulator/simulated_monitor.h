@@ -56,5 +56,3 @@ void sim_monitor_host_booted(const SimHost *host);
 void sim_host_shut_down(SimHost *host);
 /** sim_is_shutting_down: from its announcement until its next boot. */
 bool sim_is_shutting_down(const SimHost *host);
-/** sim_has_arrived_during_shutdown: it runs, but its monitor reports it as stopping. */
-bool sim_has_arrived_during_shutdown(const SimServer *server);
