@@ -15,6 +15,12 @@ from role.osa_cloud import BUILDS, REAL, Cloud, repository
 PYTHON_MONITOR = "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
 
 
+def pytest_itemcollected(item):
+    """The stage `role` leaves the cases with hosts to the stage `role-hosts`."""
+    if "cloud" in item.fixturenames:
+        item.add_marker(pytest.mark.booted)
+
+
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items):
     """The cloud gets its cluster once, and keeps it."""

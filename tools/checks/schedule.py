@@ -2,6 +2,7 @@
 """Runs stages side by side, in the given order, and adds up their results."""
 import concurrent.futures as futures
 import dataclasses
+import itertools
 import subprocess
 import textwrap
 import time
@@ -19,7 +20,7 @@ SIDE_BY_SIDE = 2
 class Plan:
     """What a stage does, and what it needs. Stages in the background only compute; they run one
     after the other beside the rest, and use the time in which those wait. A stage that runs alone
-    comes after all others."""
+    waits for those before it, and those after it wait for its end."""
     function: Callable[[Stage], None]
     packages: str = ""  # sets of tools/packages.txt
     programs: str = ""  # names in tools/programs.txt
@@ -95,16 +96,14 @@ def run_stages(run: Run, plans: Mapping[str, Plan]) -> bool:
     run.logs.mkdir(parents=True, exist_ok=True)
     run.console.say(f"stages: {', '.join(plans)}; logs in {run.logs.relative_to(run.root)}")
     began, tree = time.monotonic(), describe_tree(run)
+    results: dict[str, Counts] = {}
     with futures.ThreadPoolExecutor(SIDE_BY_SIDE) as foreground, \
             futures.ThreadPoolExecutor(1) as background:
         try:
-            jobs = {name: (background if plan.in_background else foreground).submit(
-                run_stage, run, name, plan)
-                    for name, plan in plans.items() if not plan.runs_alone}
-            results = {name: job.result() for name, job in jobs.items()}
-            for name, plan in plans.items():
-                if name not in results:
-                    results[name] = foreground.submit(run_stage, run, name, plan).result()
+            for _, names in itertools.groupby(plans, lambda name: plans[name].runs_alone and name):
+                jobs = {name: (background if plans[name].in_background else foreground).submit(
+                    run_stage, run, name, plans[name]) for name in names}
+                results |= {name: job.result() for name, job in jobs.items()}
         except BaseException:
             run.stopping.set()
             foreground.shutdown(wait=False, cancel_futures=True)

@@ -21,7 +21,7 @@ SANITIZER_ENV = {
     "G_SLICE": "always-malloc",
 }
 # A commit of main whose files have all passed `analysis`.
-ANALYZED = "b046fd1b757235528d9f366a3f853a22bb3fba35"
+ANALYZED = "578882832333eeb84c658738a96cee2638e87b22"
 NOT_FULL = ["-m", "not full"]
 OUTAGES = "tests/ceph/test_outages.py"
 # Each has a chain of its own.
@@ -308,11 +308,16 @@ def bare_full(stage: Stage) -> None:
     stage.pytest(build_plain(stage), ["tests/bare"], workers=0)
 
 
+def role(stage: Stage) -> None:
+    """the Ansible role without hosts: its checkers, and the files that it renders"""
+    stage.pytest(build_plain(stage), ["-m", "not full and not booted", "tests/role"], workers=0)
+
+
 # The next stages share one build of the Debian packages, which the first of them makes.
 
-def role(stage: Stage) -> None:
-    """the Ansible role: its checkers, and one deployment on booted hosts"""
-    stage.pytest(build_plain(stage), [*NOT_FULL, "tests/role"], workers=0)
+def role_hosts(stage: Stage) -> None:
+    """the role on booted hosts: one deployment without a cluster, and one with it"""
+    stage.pytest(build_plain(stage), ["-m", "not full and booted", "tests/role"], workers=0)
 
 
 def role_chain(stage: Stage) -> None:
@@ -326,7 +331,7 @@ def role_clusters(stage: Stage) -> None:
 
 
 def role_full(stage: Stage) -> None:
-    """the stage role, with the cases marked `full`"""
+    """the stages role and role-hosts, with the cases marked `full`"""
     stage.pytest(build_plain(stage), ["tests/role"], workers=0)
 
 
@@ -411,6 +416,7 @@ STAGES = {
     "role-chain": Plan(role_chain, f"{CHAIN} role"),
     "role-clusters": Plan(role_clusters, f"{CHAIN} role"),
     "role": Plan(role, f"{TEST} role"),
+    "role-hosts": Plan(role_hosts, f"{TEST} role"),
     "role-full": Plan(role_full, f"{TEST} role"),
     "role-stable": Plan(role_stable, f"{TEST} role", "ansible217"),
     "packages": Plan(packages, f"{TEST} packages sign"),
@@ -422,12 +428,11 @@ STAGES = {
 # Stages begin in this order: in the background the cheap ones first, for an early answer; otherwise
 # the longest first, so that none of them runs alone at the end.
 CHECK = ["style", "analysis", "unit", "asan", "fuzz", "tsan",
-         "role", "chain", "functional", "bare", "cloud", "functional-plain", "cluster",
-         "packages", "console", "contract"]
+         "chain", "functional", "role", "cluster", "bare", "cloud", "functional-plain",
+         "console", "contract"]
 GROUPS = {
     "quick": ["lint-changed", "unit-quick", "contract"],
     "check": CHECK,
-    # Its two long test beds mostly wait, so each runs beside stages that compute.
-    "gate": list(dict.fromkeys(["role-chain", "role", "functional", "chain-bmc", *CHECK,
-                                "new-seeds"])),
+    # New histories are the most likely to fail, and are over in ten minutes.
+    "gate": ["new-seeds", *CHECK, "role-chain", "chain-bmc", "role-hosts", "packages"],
 }

@@ -291,7 +291,7 @@ def test_lint_of_what_changed(tmp_path):
     assert found() == ["edited.md", "new.md", "on-branch.md", "on-main.md"]
 
 
-def test_a_stage_that_runs_alone_begins_when_the_others_have_ended(tmp_path):
+def test_a_stage_that_runs_alone_has_no_other_beside_it(tmp_path):
     steps = []
 
     def note(stage):
@@ -300,5 +300,6 @@ def test_a_stage_that_runs_alone_begins_when_the_others_have_ended(tmp_path):
         stage.counts.passed += 1
         steps.append(stage.name)
 
-    assert run_stages(Run(tmp_path), {"heavy": Plan(note, runs_alone=True), "light": Plan(note)})
-    assert steps == ["light", "light", "heavy", "heavy"]
+    heavy = Plan(note, runs_alone=True)
+    assert run_stages(Run(tmp_path), {"a": Plan(note), "b": heavy, "c": heavy, "d": Plan(note)})
+    assert steps == list("aabbccdd")
