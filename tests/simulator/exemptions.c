@@ -41,6 +41,7 @@ static const char *const names[SIM_N_EXEMPTIONS] = {
     [SIM_EXEMPT_MAINTENANCE_ENDS_DURING_BOOT] = "maintenance-ends-during-boot",
     [SIM_EXEMPT_CONFIRMED_IN_POWER_CUT] = "confirmed-in-power-cut",
     [SIM_EXEMPT_DOUBT_DURING_EVACUATION] = "doubt-during-evacuation",
+    [SIM_EXEMPT_REPORTED_WITHOUT_PINGS] = "reported-without-pings",
     [SIM_EXEMPT_OUTAGE_DURING_RESTART] = "outage-during-restart",
     [SIM_EXEMPT_CRASH_DURING_REBOOT] = "crash-during-reboot",
     [SIM_EXEMPT_MIGRATION_AFTER_IO_ERROR] = "migration-after-io-error",

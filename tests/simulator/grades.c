@@ -50,6 +50,12 @@ sim_count_event(const SimServer *server)
     record_of(server)->n_events++;
 }
 
+bool
+sim_has_own_event(const SimServer *server)
+{
+    return record_of(server)->n_events > 0;
+}
+
 unsigned
 sim_count_events_left(void)
 {

@@ -21,6 +21,8 @@ void sim_grades_init(void);
 /** sim_count_event: a failure, or an action of the operator or an owner.
  *  @server: (nullable) NULL if it concerns a host or the site, and so counts for all instances. */
 void sim_count_event(const SimServer *server);
+/** sim_has_own_event: whether an event has hit this server alone. */
+bool sim_has_own_event(const SimServer *server);
 /** sim_count_events_left: Returns: how many more the second grade allows for all instances. */
 unsigned sim_count_events_left(void);
 

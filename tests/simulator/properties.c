@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "simulated_check_ins.h"
+#include "simulated_pings.h"
 #include "simulated_spool.h"
 #include "simulated_storage.h"
 #include "simulation.h"
@@ -138,7 +139,9 @@ find_sign_of_life(SimAct act, const SimHost *host)
         return "it has only left its cluster, and its monitor has said so";
     }
     if (act == SIM_ACT_FENCE && !cloud.has_consul && !sim_is_fenced_on_request(host) &&
-        has_lasted(sim_checks_in_since_us(host), SIGNS_US)) {
+        has_lasted(sim_checks_in_since_us(host), SIGNS_US) &&
+        !sim_exempt_if(host->reported_gone_us > host->reported_back_us && sim_loses_pings(host),
+                       SIM_EXEMPT_REPORTED_WITHOUT_PINGS)) {
         return "it has only been reported, and its monitor checks in";
     }
     /* No monitor may have seen it freeze since. */

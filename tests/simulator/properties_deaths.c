@@ -80,6 +80,20 @@ is_only_about(const SimMessage *message, const SimHost *host)
            strstr(summary, "lost local data") == NULL;
 }
 
+/* The messages then tell what becomes of that server too. */
+static bool
+has_server_with_own_event(const SimHost *host)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        const SimServer *server = &cloud.servers[i];
+
+        if ((server->host == host || server->crashed_on == host) && sim_has_own_event(server)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void
 check_story_of_death(const SimMessage *message, const SimHost *host)
 {
@@ -102,7 +116,7 @@ check_story_of_death(const SimMessage *message, const SimHost *host)
                     g_str_has_prefix(summary, reboot);
 
     self->is_alone &= is_only_about(message, host) && (self->n_messages > 0 || host->off) &&
-                      !is_split && !self->is_purged;
+                      !is_split && !self->is_purged && !has_server_with_own_event(host);
     self->n_messages++;
     /* A power-on can fail, or a cluster can fence the host after it. That needs an operator too. */
     bool is_booting =

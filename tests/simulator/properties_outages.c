@@ -106,8 +106,9 @@ follow(Truth *self, const SimServer *server)
         return;
     }
     /* An outage lasts from one sign of life to the next, and a host that cannot check in gives
-     * none. */
-    bool is_heard = !cloud.api_away && !trouble.database_away && !server->host->monitor_dead;
+     * none. Nor is a start confirmed while Nova cannot tell of the host. */
+    bool is_heard = !cloud.api_away && !trouble.database_away && !server->host->monitor_dead &&
+                    !cloud.away && !sim_is_silent(server->host);
 
     self->most_us += self->was_well && is_heard ? 0 : SECOND;
 }

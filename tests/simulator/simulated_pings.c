@@ -53,6 +53,18 @@ sim_set_ping_path(const SimHost *host, SimPingPath path)
     }
 }
 
+bool
+sim_loses_pings(const SimHost *host)
+{
+    unsigned cut_off = 0;
+
+    for (unsigned i = 0; i < G_N_ELEMENTS(pings.engines); i++) {
+        cut_off |= pings.engines[i].cut_off;
+    }
+    return !pings.are_off && (pings.paths[host - cloud.hosts] != SIM_PINGS_PASS ||
+                              (cut_off & 1u << (host - cloud.hosts)) != 0);
+}
+
 /* ---- the network ------------------------------------------------------------------------- */
 
 static bool

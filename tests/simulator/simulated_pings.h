@@ -40,6 +40,8 @@ void sim_pings_describe(const SimHost *host, MskCheckIn *check_in);
 
 /** sim_set_ping_path: @host: (nullable) NULL for all hosts. */
 void sim_set_ping_path(const SimHost *host, SimPingPath path);
+/** sim_loses_pings: whether the network may keep its answers from an engine. */
+bool sim_loses_pings(const SimHost *host);
 
 /** sim_pings_happen: @words: of a scenario's line, after its time. Returns: whether they are about
  *  pings, or about one engine. */
