@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The booted hosts that the tests of the role share."""
+import json
 import shutil
 
 import pytest
@@ -9,22 +10,37 @@ from kit.machines import packages
 from kit.machines.booted import Site
 from kit.machines.debian import Debian, IMAGES
 from role.deployed import CLUSTER, EXAMPLE
-from role.osa_cloud import BUILDS, REAL, Cloud, repository
+from role.osa_cloud import BUILDS, REAL, ROLES, Cloud, repository
 
 # The role for the Python services runs this monitor on every compute host.
 PYTHON_MONITOR = "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
 
 
 def pytest_itemcollected(item):
-    """The stage `role` leaves the cases with hosts to the stage `role-hosts`."""
+    """The stage `role` leaves the cases that need the cloud to the stage `role-hosts`."""
     if "cloud" in item.fixturenames:
-        item.add_marker(pytest.mark.booted)
+        item.add_marker(pytest.mark.role_hosts)
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items):
     """The cloud gets its cluster once, and keeps it."""
     items.sort(key=lambda item: "clustered" in getattr(item, "fixturenames", ()))
+
+
+@pytest.fixture(scope="module")
+def ansible_host():
+    """A host with the Ansible of Debian 13 and the exported role, and without any service."""
+    directory = short_directory("ansible")
+    try:
+        tree, role = repository(directory)
+        with Site(Debian().make(), ["infra1"], binds=[tree, role], dir=directory) as site:
+            host = site["infra1"]
+            host.run(["git", "clone", "--quiet", f"file://{role}", f"{ROLES}/os_masakari"])
+            host.write("/etc/site/playbook.yml", json.dumps(Cloud.branch.plays()))
+            yield host
+    finally:
+        shutil.rmtree(directory, ignore_errors=True)
 
 
 @pytest.fixture(scope="session")

@@ -57,18 +57,18 @@ def inventory():
         name: group for name in ("masakari_api", "masakari_engine", "masakari_monitor")}}}
 
 
-def render(cloud, names, **variables):
+def render(ansible_host, names, **variables):
     """{host: {"variables": those that are named, "templates": {file name: text}}}."""
     templates = sorted((ROLE / "templates").iterdir())
-    cloud.control.write(f"{DIRECTORY}/hosts.yml", json.dumps(inventory()))
-    done = cloud.control.run(
+    ansible_host.write(f"{DIRECTORY}/hosts.yml", json.dumps(inventory()))
+    done = ansible_host.run(
         [f"ANSIBLE_ROLES_PATH={ROOT}/deploy", "ansible-playbook", "--inventory",
          f"{DIRECTORY}/hosts.yml", HERE / "distributions.yml", "--extra-vars",
          json.dumps({"names": names, "templates": list(map(str, templates)),
                      "directory": DIRECTORY, **variables})],
         check=False, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
-    rendered = {name: json.loads(cloud.control.read(f"{DIRECTORY}/{name}.json"))
+    rendered = {name: json.loads(ansible_host.read(f"{DIRECTORY}/{name}.json"))
                 for name in SYSTEMS}
     for system in rendered.values():
         assert len(system["templates"]) == len(templates) and all(system["templates"])
@@ -76,20 +76,20 @@ def render(cloud, names, **variables):
     return rendered
 
 
-def test_the_role_renders_for_each_distribution(cloud):
+def test_the_role_renders_for_each_distribution(ansible_host):
     files = [path for path in (ROLE / "vars").glob("*.yml")
              if path.stem.startswith(("debian", "ubuntu", "redhat"))]
     names = sorted(set().union(*(yaml.safe_load(path.read_text("utf-8")) for path in files)))
     rendered = {name: system["variables"]
-                for name, system in render(cloud, [*names, "masakari_c_build_host"]).items()}
+                for name, system in render(ansible_host, [*names, "masakari_c_build_host"]).items()}
     builders = {name: values.pop("masakari_c_build_host") for name, values in rendered.items()}
     assert rendered == VARIABLES
     assert builders == {**{name: name for name in SYSTEMS}, "trixie2": "trixie"}
 
 
-def test_it_renders_for_ipv6_and_for_an_older_release(cloud):
+def test_it_renders_for_ipv6_and_for_an_older_release(ansible_host):
     rendered = render(
-        cloud, ["masakari_service_internaluri", "_masakari_own_url", "masakari_pki_san"],
+        ansible_host, ["masakari_service_internaluri", "_masakari_own_url", "masakari_pki_san"],
         galera_address="fd00::1", oslomsg_rpc_servers="fd00::2, [fd00::3],broker",
         internal_lb_vip_address="fd00::4", management_address="fd00::5",
         openstack_service_bind_address="::", openstack_release="31.1.0")["trixie"]
@@ -101,8 +101,8 @@ def test_it_renders_for_ipv6_and_for_an_older_release(cloud):
         "[fd00::2]:5672", "[fd00::3]:5672", "broker:5672", "[fd00::1]:3306"]
 
 
-def test_it_renders_the_settings_for_storage(cloud):
-    files = render(cloud, [], masakari_storage_probes=["rbd:vms", "dir:/srv"],
+def test_it_renders_the_settings_for_storage(ansible_host):
+    files = render(ansible_host, [], masakari_storage_probes=["rbd:vms", "dir:/srv"],
                    masakari_storage_heartbeat=True, masakari_uplinks=["bond1", "br-vlan"],
                    masakari_fence_on_storage_loss=True)["trixie"]["templates"]
     assert "[uplink]\ninterfaces = bond1,br-vlan" in files["masakarimonitors.conf.j2"]

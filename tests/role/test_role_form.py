@@ -23,15 +23,15 @@ PATHS = [f"ANSIBLE_COLLECTIONS_PATH={HERE}/standins:/usr/lib/python3/dist-packag
     ["ansible-playbook", "--syntax-check", "examples/cluster.yml"],
     ["ansible-playbook", "--syntax-check", "examples/check.yml"],
 ], ids=" ".join)
-def test_a_checker_finds_nothing(cloud, command):
+def test_a_checker_finds_nothing(ansible_host, command):
     """In the exported role."""
-    done = cloud.control.run([*PATHS, "env", f"--chdir={ROLES}/os_masakari", *command],
-                             check=False, timeout=600)
+    done = ansible_host.run([*PATHS, "env", f"--chdir={ROLES}/os_masakari", *command],
+                            check=False, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_ansible_lint_finds_nothing_in_the_playbook_for_kvm_hosts(cloud):
-    done = cloud.control.run([*PATHS[:1], "sh", "-ec", f"""
+def test_ansible_lint_finds_nothing_in_the_playbook_for_kvm_hosts(ansible_host):
+    done = ansible_host.run([*PATHS[:1], "sh", "-ec", f"""
         cd "$(mktemp -d)"
         cp -r {ROOT}/deploy/kvm-hosts.yml {ROOT}/deploy/masakari_kvm {ROOT}/deploy/os_masakari .
         cp os_masakari/.yamllint .

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What keeps a living host from answering an engine's pings. That alone never costs it its power. */
+/* What keeps a living host from answering an engine's pings. That alone never gets it fenced. */
 #include "events.h"
 #include "simulated_pings.h"
 #include "simulation.h"

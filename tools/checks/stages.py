@@ -309,15 +309,15 @@ def bare_full(stage: Stage) -> None:
 
 
 def role(stage: Stage) -> None:
-    """the Ansible role without hosts: its checkers, and the files that it renders"""
-    stage.pytest(build_plain(stage), ["-m", "not full and not booted", "tests/role"], workers=0)
+    """the Ansible role: its checkers, and the files that it renders"""
+    stage.pytest(build_plain(stage), ["-m", "not full and not role_hosts", "tests/role"], workers=0)
 
 
 # The next stages share one build of the Debian packages, which the first of them makes.
 
 def role_hosts(stage: Stage) -> None:
     """the role on booted hosts: one deployment without a cluster, and one with it"""
-    stage.pytest(build_plain(stage), ["-m", "not full and booted", "tests/role"], workers=0)
+    stage.pytest(build_plain(stage), ["-m", "not full and role_hosts", "tests/role"], workers=0)
 
 
 def role_chain(stage: Stage) -> None:
