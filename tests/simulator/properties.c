@@ -139,7 +139,7 @@ find_sign_of_life(SimAct act, const SimHost *host)
         return "it has only left its cluster, and its monitor has said so";
     }
     if (act == SIM_ACT_FENCE && !cloud.has_consul && !sim_is_fenced_on_request(host) &&
-        has_lasted(sim_checks_in_since_us(host), SIGNS_US) &&
+        !host->monitor_dead && has_lasted(sim_checks_in_since_us(host), SIGNS_US) &&
         !sim_exempt_if(host->reported_gone_us > host->reported_back_us && sim_loses_pings(host),
                        SIM_EXEMPT_REPORTED_WITHOUT_PINGS)) {
         return "it has only been reported, and its monitor checks in";
@@ -470,12 +470,14 @@ is_protected(const SimServer *server)
            !(has_booted && sim_is_set("host_failure.restart_after_boot=false"));
 }
 
-/* nova-compute has marked it as stopped, and the report of the boot is still in the spool. */
+/* nova-compute has marked it as stopped, and its host has died with the report of the cause. */
 static bool
-is_lost_after_boot(const SimServer *server)
+is_lost_unreported(const SimServer *server)
 {
     return sim_exempt_if(server->has_local_disk && server->host->off &&
-                             server->is_boot_unreported && server->vm_state == MSK_VM_STOPPED,
+                             (server->is_boot_unreported || server->is_end_unreported ||
+                              sim_spool_has(server, server->host)) &&
+                             server->vm_state == MSK_VM_STOPPED,
                          SIM_EXEMPT_UNREPORTED_STOP);
 }
 
@@ -492,7 +494,7 @@ sim_find_hidden_server(void)
 
         if (server->wish == SIM_WISH_ON && server->copies == 0 && is_protected(server) &&
             msk_down_find(down, server->uuid) == NULL && !is_shown_as_missing(server->host) &&
-            !is_shown_as_missing(server->lost_with) && !is_lost_after_boot(server)) {
+            !is_shown_as_missing(server->lost_with) && !is_lost_unreported(server)) {
             return server;
         }
     }
