@@ -216,7 +216,7 @@ class Stage:
                            "PYTHONUNBUFFERED": "1", **(env or {})}, count)
         self._check_outcome("pytest", status, before)
 
-    def draw_histories(self, build: pathlib.Path) -> None:
+    def draw_histories(self, build: pathlib.Path, n_histories: int) -> None:
         """Runs tools/draw-histories, shows its seed and its sums, and counts its histories."""
         log = GrowingFile(self.log_path)
 
@@ -227,7 +227,8 @@ class Stage:
 
         before = self.counts.total
         program = build.relative_to(self.root) / "tests/simulator/test-histories"
-        status = self.run([TOOLS / "draw-histories", program], poll=count)
+        status = self.run([TOOLS / "draw-histories", f"--histories={n_histories}", program],
+                          poll=count)
         self._check_outcome("tools/draw-histories", status, before)
 
     def lint(self, arguments: Arguments) -> None:

@@ -114,8 +114,13 @@ def unit_full(stage: Stage) -> None:
 
 
 def new_seeds(stage: Stage) -> None:
-    """2,000 random histories for each backend, from a seed that it draws; MSK_SEED repeats one"""
-    stage.draw_histories(build_plain(stage))
+    """500 random histories for each backend, from a seed that it draws; MSK_SEED repeats one"""
+    stage.draw_histories(build_plain(stage), 500)
+
+
+def new_seeds_full(stage: Stage) -> None:
+    """the same with 5,000 for each backend"""
+    stage.draw_histories(build_plain(stage), 5000)
 
 
 def contract(stage: Stage) -> None:
@@ -377,6 +382,7 @@ STAGES = {
     "unit": Plan(unit, TEST, in_background=True),
     "unit-full": Plan(unit_full, TEST, in_background=True),
     "new-seeds": Plan(new_seeds, TEST, runs_alone=True),
+    "new-seeds-full": Plan(new_seeds_full, TEST, runs_alone=True),
     "contract": Plan(contract, TEST),
     "model": Plan(model, TEST),
     "fuzz": Plan(fuzz, TEST, in_background=True),
@@ -433,6 +439,6 @@ CHECK = ["style", "analysis", "unit", "asan", "fuzz", "tsan",
 GROUPS = {
     "quick": ["lint-changed", "unit-quick", "contract"],
     "check": CHECK,
-    # New histories are the most likely to fail, and are over in ten minutes.
+    # New histories are the most likely to fail, and are over in three minutes.
     "gate": ["new-seeds", *CHECK, "role-chain", "chain-bmc", "role-hosts", "packages"],
 }

@@ -173,7 +173,7 @@ def test_only_the_first_two_grades_fail_new_seeds(run, tmp_path, monkeypatch, ve
     monkeypatch.setenv("MSK_SEED", "7")
     write_script(tmp_path / "build/tests/simulator/test-histories",
                  SIMULATOR.format(verdict=verdict))
-    passed, printed = run(seeds=lambda stage: stage.draw_histories(tmp_path / "build"))
+    passed, printed = run(seeds=lambda stage: stage.draw_histories(tmp_path / "build", 2000))
     assert passed == passes
     assert "seeds: seed: MSK_SEED=7 repeats this run" in printed
     assert any(said in line for line in printed), printed
