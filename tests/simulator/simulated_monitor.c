@@ -450,8 +450,11 @@ sim_host_shut_down(SimHost *host)
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         SimServer *server = &cloud.servers[i];
         SimWish wish = server->wish;
+        /* It ends with the power of its host, and the copy that Nova shows goes on running. */
+        bool is_old_copy =
+            !cloud.is_libvirt && server->host != host && sim_runs_on(server, server->host);
 
-        if (sim_runs_on(server, host)) {
+        if (sim_runs_on(server, host) && !is_old_copy) {
             (cloud.is_libvirt ? sim_guest_stop : sim_shut_down)(server);
             server->wish = wish;
             server->powered_itself_off = false;
