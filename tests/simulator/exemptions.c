@@ -34,6 +34,7 @@ static const char *const names[SIM_N_EXEMPTIONS] = {
     [SIM_EXEMPT_HOST_NOT_TAKEN_BACK] = "host-not-taken-back",
     [SIM_EXEMPT_DEGRADED_HOST_DIES] = "degraded-host-dies",
     [SIM_EXEMPT_PURGED_OUTAGE] = "purged-outage",
+    [SIM_EXEMPT_PURGED_INCIDENT] = "purged-incident",
     [SIM_EXEMPT_LOST_EVACUATION] = "lost-evacuation",
     [SIM_EXEMPT_CLOCK_HIDES_STUCK_TASK] = "clock-hides-stuck-task",
     [SIM_EXEMPT_CLOCK_STEP_SPLITS_STORM] = "clock-step-splits-storm",

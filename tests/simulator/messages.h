@@ -71,6 +71,8 @@ void check_claims(const SimMessage *message, const SimServer *server, const char
 /* ---- properties_deaths.c --------------------------------------------------------------------- */
 
 void check_story_of_death(const SimMessage *message, const SimHost *host);
+/** sim_forget_incidents: `db purge` has deleted the events from which their ends would be told. */
+void sim_forget_incidents(void);
 /** sim_forget_deaths: `db purge` has deleted their events, so what follows is a new story. */
 void sim_forget_deaths(void);
 /** check_ready_is_told: each second. */

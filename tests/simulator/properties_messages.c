@@ -257,6 +257,16 @@ sim_does_recovery_go_on(void)
     return false;
 }
 
+void
+sim_forget_incidents(void)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        if (sim_exempt_if(servers[i].told_down != NULL, SIM_EXEMPT_PURGED_INCIDENT)) {
+            servers[i].is_end_promised = false;
+        }
+    }
+}
+
 static bool
 is_end_overdue(const Watched *self)
 {
