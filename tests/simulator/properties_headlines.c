@@ -123,7 +123,7 @@ check_down_is_down(void)
             return g_str_equal(verdict, "nothing") || g_str_equal(verdict, "only_hosts");
         }
         if (sim_now_us() > until_us) {
-            sim_fail_in(SIM_GRADE_FIRST,
+            sim_fail_in(sim_grade(NULL),
                         "the headline has %d instances down, and only %d do not work%s",
                         (int) n_shown, (int) count_idle(), name_mistaken());
         }
