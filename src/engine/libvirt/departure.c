@@ -86,6 +86,17 @@ find_destination(const MskHostReading *reading, const MskGuestSearch *search,
     return silent != NULL ? silent : ended;
 }
 
+/* The search has waited for a silent host, and meanwhile the monitor may have reported a stop. */
+static bool
+is_still_departed(const MskHostReading *reading, const MskPlacement *placement)
+{
+    g_autoptr(MskInstanceRecord) record = NULL;
+
+    return msk_store_instance_record(reading->context->store, reading->host->uuid, placement->uuid,
+                                     &record, NULL) != MSK_STORE_DONE ||
+           msk_has_departed(placement, msk_reading_find(reading, placement->uuid), record);
+}
+
 static bool
 reopen_failure(MskRecordChange *change, [[maybe_unused]] void *data)
 {
@@ -107,6 +118,10 @@ msk_follow_departure(MskHostReading *reading, const MskPlacement *placement)
         return false;
     }
     bool is_silent = msk_guest_search_find(&search, destination->uuid)->error != NULL;
+
+    if (is_silent && !is_still_departed(reading, placement)) {
+        return false;
+    }
     g_autoptr(MskPlacement) moved = is_silent
                                         ? placement_presumed(placement, reading->host, destination)
                                         : msk_placement_moved(placement, destination->uuid);
