@@ -84,8 +84,11 @@ msk_history_entry_for(MskHistoryBuilder *self, const MskHistoryFailure *failure)
 {
     GHashTable *table = entries_of(self, failure->failure);
     MskHistoryEntry *last = table != NULL ? g_hash_table_lookup(table, failure->host_uuid) : NULL;
+    /* A host that was found alive may have rebooted, but such an outage is dated back. */
+    bool was_false_alarm = last != NULL && last->host_state == MSK_ENTRY_HOST_ALIVE &&
+                           last->outages->len == 0 && failure->at_us > last->end_us;
 
-    if (last == NULL || last->is_of_service ||
+    if (last == NULL || last->is_of_service || was_false_alarm ||
         (last->host_state != MSK_ENTRY_HOST_FAILED && !last->lacks_storage &&
          last->n_outages[MSK_OUTAGE_IS_DOWN] == 0 &&
          failure->at_us > last->end_us + MSK_SAME_FAILURE_US)) {
