@@ -58,12 +58,21 @@ note_companions(Watched *self, const SimHost *host)
     }
 }
 
+/* A cluster can prove that a host is off whose device does not answer the engine. */
+static bool
+is_proven_off(const SimHost *host)
+{
+    g_autoptr(MskHostRecord) record = is_known_off(host) ? NULL : sim_host_status(host->name);
+
+    return is_known_off(host) || (record != NULL && record->evidence.proof_kind != NULL);
+}
+
 static bool
 was_lost_with_others(const Watched *self)
 {
     for (unsigned i = 0; i < cloud.n_hosts; i++) {
         if (self->companions[i] == SILENT ||
-            (self->companions[i] == OFF_UNSEEN && !is_known_off(&cloud.hosts[i]))) {
+            (self->companions[i] == OFF_UNSEEN && !is_proven_off(&cloud.hosts[i]))) {
             return true;
         }
     }
@@ -172,7 +181,9 @@ check_operator_was_called(const SimHost *host)
     g_autoptr(MskHostRecord) record =
         was_lost_with_others(self) ? sim_host_status(host->name) : NULL;
 
-    if (record == NULL || host->off || sim_has_option("host_failure.storm_window") ||
+    /* A host that is fenced for its storage is heard, so it was not lost with the network. */
+    if (record == NULL || host->off || record->storage.is_cause ||
+        sim_has_option("host_failure.storm_window") ||
         record->evidence.missing_since.us != self->failure.us || self->is_overruled ||
         record->wish.is_released || record->wish.fence != MSK_FENCE_BY_RULES) {
         return;
