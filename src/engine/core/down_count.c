@@ -362,6 +362,35 @@ read_host(MskDownList *self, MskStore *store, const MskHostOverview *overview,
     return true;
 }
 
+/* A host can be back before its evacuation has ended. Unless its monitor reports the boot, no
+ * record names the instances that are still on their way. */
+static bool
+read_moves_under_way(MskDownList *self, MskStore *store, const MskHostRecord *host, GError **error)
+{
+    g_autoptr(GPtrArray) events = NULL;
+    g_autoptr(GPtrArray) named = g_ptr_array_new_with_free_func(g_free);
+
+    if (host->state != MSK_HOST_RETURNING || !host->has_open_moves || !host->attempts.is_claimed ||
+        host->wish.is_cancelled || host->notification_uuid == NULL) {
+        return true;
+    }
+    if (msk_store_events_of(store, host->notification_uuid, &events, error) != MSK_STORE_DONE) {
+        return false;
+    }
+    add_open_moves(events, named);
+    for (unsigned i = 0; i < events->len; i++) {
+        const MskEvent *event = g_ptr_array_index(events, i);
+        const char *uuid = msk_event_get(event, "instance");
+
+        if (event->kind == MSK_EVENT_MOVE_STARTED && uuid != NULL &&
+            g_ptr_array_find_with_equal_func(named, uuid, g_str_equal, NULL)) {
+            add(self, (MskDownInstance){uuid, host->host->uuid, MSK_DOWN_HOST_MISSING, MSK_IS_DOWN,
+                                        .text = "its evacuation has not ended yet"});
+        }
+    }
+    return true;
+}
+
 /* The last forecast says about how many instances a host has, and that a drained one has none. */
 static bool
 estimate(MskDownList *self, MskStore *store, const MskHostOverview *overview, GError **error)
@@ -499,9 +528,10 @@ msk_down_list_read(MskDownList *self, MskStore *store, const MskHostOverview *ov
     for (unsigned i = 0; i < overview->troubled->len; i++) {
         const MskHostRecord *host = g_ptr_array_index(overview->troubled, i);
 
-        if (msk_host_strands_instances(host) &&
-            !read_host(self, store, overview, host,
-                       list_running != NULL ? list_running(data, host) : NULL, error)) {
+        if (msk_host_strands_instances(host)
+                ? !read_host(self, store, overview, host,
+                             list_running != NULL ? list_running(data, host) : NULL, error)
+                : !read_moves_under_way(self, store, host, error)) {
             return false;
         }
     }

@@ -185,13 +185,15 @@ confirm_stranded(const MskHistoryBuilder *self, const MskHistoryEntry *entry,
     bool is_failed =
         entry->host_state == MSK_ENTRY_HOST_FAILED && g_hash_table_contains(open, entry);
 
-    if (!is_cancelled && !is_failed) {
-        return;
-    }
     for (unsigned i = 0; i < entry->outages->len; i++) {
         MskOutage *outage = g_ptr_array_index(entry->outages, i);
+        const MskDownInstance *listed =
+            is_unconfirmed(outage, open) ? msk_down_list_find(down, outage->uuid) : NULL;
+        bool is_under_way = listed != NULL && listed->kind == MSK_DOWN_HOST_MISSING &&
+                            !entry->is_host_missing && !outage->has_successor &&
+                            g_str_equal(listed->host_uuid, entry->host_uuid);
 
-        if (!is_unconfirmed(outage, open) || msk_down_list_find(down, outage->uuid) == NULL) {
+        if (listed == NULL || (!is_cancelled && !is_failed && !is_under_way)) {
             continue;
         }
         if (is_cancelled) {
