@@ -579,8 +579,10 @@ passes_filters(const SimServer *server, const SimHost *host)
     bool has_member = false;
 
     for (unsigned i = 0; i < cloud.n_servers; i++) {
-        has_member = has_member ||
-                     (cloud.servers[i].policy == server->policy && cloud.servers[i].host == host);
+        const SimServer *one = &cloud.servers[i];
+
+        has_member |=
+            one->policy == server->policy && one->host == host && one->vm_state != MSK_VM_DELETED;
     }
     return has_room(host) &&
            (!server->needs_aggregate || host->in_aggregate || cloud.ignores_aggregates) &&
