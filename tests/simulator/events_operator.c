@@ -223,6 +223,7 @@ operator_purges([[maybe_unused]] SimHost *host)
     int64_t counts[MSK_PURGED_TABLES];
 
     g_assert_true(msk_store_purge(sim_store(), 0, 0, counts, NULL));
+    sim_forget_outages();
     sim_forget_incidents();
     sim_forget_deaths();
     for (unsigned i = 0; i < cloud.n_servers; i++) {

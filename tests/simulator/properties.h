@@ -113,6 +113,8 @@ void check_protection(void);
  * stored. */
 void sim_watch_outages(void *data);
 void check_outages(void);
+/** sim_forget_outages: `db purge` has deleted those that have ended. */
+void sim_forget_outages(void);
 /** check_downtime: the number of its outages, and their sum.
  *  @kind: (nullable) "planned" if they all are, "open" if the last has not ended, or "dropped" if
  *  the views list none. */

@@ -80,14 +80,16 @@ is_only_about(const SimMessage *message, const SimHost *host)
            strstr(summary, "lost local data") == NULL;
 }
 
-/* The messages then tell what becomes of that server too. */
+/* The messages then tell what becomes of that server too. Behind a Python API, one with a local
+ * disk starts only after the message that its host is ready. */
 static bool
-has_server_with_own_event(const SimHost *host)
+has_server_with_own_story(const SimHost *host)
 {
     for (unsigned i = 0; i < cloud.n_servers; i++) {
         const SimServer *server = &cloud.servers[i];
 
-        if ((server->host == host || server->crashed_on == host) && sim_has_own_event(server)) {
+        if ((server->host == host || server->crashed_on == host) &&
+            (sim_has_own_event(server) || (cloud.has_python_api && server->has_local_disk))) {
             return true;
         }
     }
@@ -116,7 +118,7 @@ check_story_of_death(const SimMessage *message, const SimHost *host)
                     g_str_has_prefix(summary, reboot);
 
     self->is_alone &= is_only_about(message, host) && (self->n_messages > 0 || host->off) &&
-                      !is_split && !self->is_purged && !has_server_with_own_event(host);
+                      !is_split && !self->is_purged && !has_server_with_own_story(host);
     self->n_messages++;
     /* A power-on can fail, or a cluster can fence the host after it. That needs an operator too. */
     bool is_booting =

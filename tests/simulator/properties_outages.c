@@ -113,6 +113,15 @@ follow(Truth *self, const SimServer *server)
     self->most_us += self->was_well && is_heard ? 0 : SECOND;
 }
 
+void
+sim_forget_outages(void)
+{
+    for (unsigned i = 0; i < cloud.n_servers; i++) {
+        follow(&truths[i], &cloud.servers[i]);
+        truths[i].least_us = 0;
+    }
+}
+
 /* It fails while the database is away. */
 static void
 record(void)
