@@ -53,10 +53,10 @@ demo: ## kill real virtual machines and a host, and watch how they come back (ro
 quick: ## build, lint what changed, unit tests, simulator, contract tests (2 min once built)
 	@$(CHECKS) quick
 
-check: ## what CI runs (root, 45 to 60 min); STAGE="unit cloud" runs only those stages
+check: ## what CI runs (root, 40 min once built); STAGE="unit cloud" runs only those stages
 	@$(CHECKS) $(STAGE)
 
-gate: ## what a release has to pass: check, new seeds, and real guests without a cluster (root, 2 h)
+gate: ## what a release has to pass: check, new seeds, packages, and real guests without a cluster (root, 2 h)
 	@$(CHECKS) gate
 
 stages: ## list the stages, among them the long ones that run only by name
