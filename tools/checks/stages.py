@@ -432,7 +432,7 @@ STAGES = {
 }
 
 # Stages begin in this order: in the background the cheap ones first, for an early answer; otherwise
-# the longest first, so that none of them runs alone at the end.
+# the long ones first, so that none of them runs alone at the end.
 CHECK = ["style", "analysis", "unit", "asan", "fuzz", "tsan",
          "chain", "functional", "role", "cluster", "bare", "cloud", "functional-plain",
          "console", "contract"]
