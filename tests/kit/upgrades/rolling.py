@@ -72,8 +72,9 @@ def check_outages(site: Upgrade, causes: dict[str, str]) -> None:
         return [one for failure in said["failures"] for one in failure["instances"]]
 
     def stored() -> list[Any]:
+        # The model of Nova can be so quick that an outage has no length. The report then has 1 us.
         with transaction(site.services) as execute:
-            return sorted(execute("SELECT instance_uuid, cause, ended_at - began_at"
+            return sorted(execute("SELECT instance_uuid, cause, MAX(ended_at - began_at, 1)"
                                   " FROM masakari_c_outages WHERE result = 'back'").fetchall())
 
     wait_until(lambda: [one["result"] for one in listed()] == ["back"] * len(causes), 60,
